@@ -93,7 +93,8 @@ final class AwaitIdleInOutageTest {
           .backOffOn(ConnectException.class)
           .start(
               delivery -> {
-                if (delivery.value().startsWith("bad") || (down && delivery.value().equals("host"))) {
+                if (delivery.value().startsWith("bad")
+                    || (down && delivery.value().equals("host"))) {
                   throw new ConnectException();
                 }
               });
@@ -161,7 +162,10 @@ final class AwaitIdleInOutageTest {
   void messageInAnOutage_staysInItsQueue_untilTheServiceReturns(RepetitionInfo run) {
     try (InMemoryMessaging messaging = InMemoryMessaging.create()) {
       ConsumerBuilder<String> builder = messaging.consumer("orders", Codec.text());
-      start(run.getCurrentRepetition() % 2 == 0 ? builder : builder.ordered().maxOutage(Duration.ofHours(2)));
+      start(
+          run.getCurrentRepetition() % 2 == 0
+              ? builder
+              : builder.ordered().maxOutage(Duration.ofHours(2)));
       publish(messaging, "before");
       messaging.awaitIdle();
       down = true;

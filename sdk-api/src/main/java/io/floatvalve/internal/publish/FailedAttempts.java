@@ -5,8 +5,9 @@ import io.floatvalve.PublishOutcome.Unconfirmed;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the failed attempts of one message that the {@link OutcomeDecider} sends again, the time of its next attempt, and whether it must be sent alone because
- * it may have made the broker close a channel.
+ * Remembers the failed attempts of one message that the {@link OutcomeDecider} sends again, the
+ * time of its next attempt, and whether it must be sent alone because it may have made the broker
+ * close a channel.
  *
  * <p>The final outcome must tell whether the broker may have stored the message in any attempt. So
  * unless the message is confirmed in the end, {@code Unknown} takes precedence over {@code Nacked},

@@ -60,8 +60,7 @@ final class LimitMeter {
             .mapToDouble(each -> each.reading(time).average())
             .max()
             .orElse(0);
-    return new Peaks(
-        unit, used(each -> each.reading(time).peak()), average, count, period);
+    return new Peaks(unit, used(each -> each.reading(time).peak()), average, count, period);
   }
 
   /**

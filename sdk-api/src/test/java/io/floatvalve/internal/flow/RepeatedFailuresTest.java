@@ -29,8 +29,7 @@ final class RepeatedFailuresTest {
   @ParameterizedTest
   @CsvSource({"9, false", "10, true"})
   void message_keepsFailing_onceTenNewOnesHaveSucceeded(int successes, boolean expected) {
-    assertThat(failBeforeAndAfter(successes).outage().last().keepsFailing())
-        .isEqualTo(expected);
+    assertThat(failBeforeAndAfter(successes).outage().last().keepsFailing()).isEqualTo(expected);
   }
 
   @Test

@@ -1,7 +1,5 @@
 package io.floatvalve.simulation;
 
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.provider.EnumSource;
 import static io.floatvalve.simulation.TimedService.DEAD_LETTERS;
 import static io.floatvalve.simulation.TimedService.QUEUE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -22,10 +20,12 @@ import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The outage failures of a message use no attempts for {@code maxOutage}, and then all do. */

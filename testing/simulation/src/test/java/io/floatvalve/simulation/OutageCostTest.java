@@ -71,7 +71,8 @@ final class OutageCostTest {
   @Test
   void badMessagesOfSeveralKeys_becomeDeadLetters() {
     service.fails = job -> job.number == 100 || job.number == 160 || job.number == 220;
-    service.start(withShortDelays().maxOutage(Time.seconds(5)).orderedBy(Message::key), Handler.BLOCKING);
+    service.start(
+        withShortDelays().maxOutage(Time.seconds(5)).orderedBy(Message::key), Handler.BLOCKING);
 
     for (int i = 0; i < 800; i++) {
       service.publish(i % 7);

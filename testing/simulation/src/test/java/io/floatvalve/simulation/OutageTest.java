@@ -131,7 +131,8 @@ final class OutageTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void badMessageAtNight_reachesTheDeadLetters(int instances) {
-    IntStream.range(0, instances).forEach(i -> shop.start(each -> each.maxOutage(Time.seconds(5 * MINUTE))));
+    IntStream.range(0, instances)
+        .forEach(i -> shop.start(each -> each.maxOutage(Time.seconds(5 * MINUTE))));
 
     assertOnlyBadOnesDie(60, 1 / MINUTE, message -> message == 3);
   }

@@ -220,9 +220,7 @@ final class RandomRetryNight extends RandomSetUp {
 
   private void checkDeadLetters() {
     long good = service.deadLetters().stream().filter(job -> !isBad(job)).count();
-    require(
-        good == 0,
-        "no good message becomes a dead letter, but " + good + " have");
+    require(good == 0, "no good message becomes a dead letter, but " + good + " have");
   }
 
   private void checkOrder(Job job) {

@@ -1,9 +1,5 @@
 package io.floatvalve.simulation;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import io.floatvalve.simulation.broker.QueueRules;
-import java.util.function.Function;
-import io.floatvalve.PublishOutcome;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.ConsumerBuilder;
@@ -16,11 +12,13 @@ import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.Metric;
 import io.floatvalve.PublishException;
+import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.RateLimit;
 import io.floatvalve.internal.MessagingSettings;
 import io.floatvalve.simulation.broker.Instance;
+import io.floatvalve.simulation.broker.QueueRules;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -28,9 +26,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -419,7 +419,8 @@ final class RelayTest {
                 out.publishAsync(new byte[] {i});
               }
               time.broker.setFull(delivery.attempt() == 1);
-              Time.within(1, () -> output.metrics().stream().anyMatch(each -> counts(each, "nacked")));
+              Time.within(
+                  1, () -> output.metrics().stream().anyMatch(each -> counts(each, "nacked")));
               time.broker.setFull(false);
               Time.sleep(2);
               delivery.ack();
@@ -567,7 +568,8 @@ final class RelayTest {
                 next.call().whenComplete((value, failure) -> seen.add(failure));
                 return ownMillis == 0
                     ? CompletableFuture.completedFuture(null)
-                    : CompletableFuture.runAsync(() -> Time.sleep(ownMillis / 1e3), Time::inBackground);
+                    : CompletableFuture.runAsync(
+                        () -> Time.sleep(ownMillis / 1e3), Time::inBackground);
               }
             });
     time.broker.setFull(true);

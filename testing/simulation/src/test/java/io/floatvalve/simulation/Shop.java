@@ -1,6 +1,5 @@
 package io.floatvalve.simulation;
 
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
@@ -11,6 +10,7 @@ import io.floatvalve.MessageHandler;
 import io.floatvalve.simulation.broker.Instance;
 import io.floatvalve.simulation.broker.SimulatedBroker;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -1,6 +1,5 @@
 package io.floatvalve.testkit.contract;
 
-import java.io.IOException;
 import static io.floatvalve.testkit.Readings.findings;
 import static io.floatvalve.testkit.contract.Waits.eventually;
 import static java.util.Objects.requireNonNull;
@@ -10,6 +9,7 @@ import io.floatvalve.Event;
 import io.floatvalve.Health;
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

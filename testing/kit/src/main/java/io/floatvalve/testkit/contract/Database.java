@@ -1,6 +1,5 @@
 package io.floatvalve.testkit.contract;
 
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.ConsumerBuilder;
@@ -8,6 +7,7 @@ import io.floatvalve.Delivery;
 import io.floatvalve.Message;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -24,7 +24,12 @@ final class Database {
 
   /** Returns a consumer that moves a message to the dead letters as soon as one attempt counts. */
   static ConsumerBuilder<String> consumer(Fixture fixture) throws Exception {
-    return fixture.consumer().concurrency(4).maxAttempts(1).backOffOn(IOException.class).maxOutage(Duration.ofDays(1));
+    return fixture
+        .consumer()
+        .concurrency(4)
+        .maxAttempts(1)
+        .backOffOn(IOException.class)
+        .maxOutage(Duration.ofDays(1));
   }
 
   void insert(List<Delivery<String>> deliveries) {

@@ -1,9 +1,8 @@
 package io.floatvalve.testkit.contract;
 
-import org.junit.jupiter.api.Test;
-import io.floatvalve.Codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.Codec;
 import io.floatvalve.Event;
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
@@ -14,6 +13,7 @@ import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.testkit.FaultProxy;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 

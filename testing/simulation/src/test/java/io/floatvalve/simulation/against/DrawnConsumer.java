@@ -1,6 +1,5 @@
 package io.floatvalve.simulation.against;
 
-import java.util.concurrent.TimeoutException;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
@@ -20,6 +19,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** One or two instances that consume a queue with dead letters. Their load is at most 75 %. */
 final class DrawnConsumer extends DrawnService {
