@@ -15,6 +15,7 @@ import io.floatvalve.test.InMemoryMessaging;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -153,8 +154,8 @@ final class MetricValuesTest {
                 .map(each -> metric(messaging, "health.status", each)))
         .containsExactly(1.0, 0.0, 0.0);
 
-    var publisher = messaging.publisher("orders").rateLimit(RateLimit.messagesPerSecond(1)).open();
-    publisher.publish(new byte[1]);
+    var publisher = messaging.publisher("orders").rateLimit(RateLimit.messagesPerSecond(5)).open();
+    publisher.publishAll(Collections.nCopies(10, new byte[1]));
     eventually().atMost(LIMIT).until(() -> metric(messaging, "health.status", "degraded") == 1);
 
     assertThat(metric(messaging, "health.status", "up")).isZero();
