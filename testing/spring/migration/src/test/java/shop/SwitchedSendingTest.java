@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -110,14 +111,21 @@ final class SwitchedSendingTest extends SwitchFixture {
     queue = client.newQueue(type);
     client.send(queue, ALL);
     var service = behindProxies(switched);
+    var stored = new CompletableFuture<>();
     service.start(
         queue,
         body -> {
-          record(body, () -> ofSpring.cut(FaultProxy.Cut.RESET));
+          record(body, () -> stored.thenRun(() -> ofSpring.cut(FaultProxy.Cut.RESET)).join());
           service.template().convertAndSend(target, body);
         });
+    try {
+      // At a reset, the broker can drop publishes that it has read, and still apply later acks.
+      client.takeEach(target, ALL.subList(0, 100));
+    } finally {
+      stored.complete(null);
+    }
 
-    client.takeEach(target, ALL);
+    client.takeEach(target, ALL.subList(100, 400));
     assertCallsInOrder();
     assertThat(calls).containsSubsequence("100", "100");
     assertThat(client.count(queue + ".rejected")).isZero();
