@@ -6,11 +6,16 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.PropertyName;
 import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.deser.AbstractDeserializer;
+import tools.jackson.databind.deser.bean.BeanDeserializer;
 import tools.jackson.databind.exc.InvalidDefinitionException;
 import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.json.JsonMapper;
@@ -55,6 +60,19 @@ final class Jackson3Mapping implements JsonMapping {
     return name != null && name.hasSimpleName()
         ? writer.withRootName(name)
         : writer.withRootName(type.getRawClass().getSimpleName());
+  }
+
+  @Override
+  public boolean hasOwnRule() {
+    try (JsonParser parser = reader.createParser("")) {
+      ValueDeserializer<?> found =
+          ((DeserializationContext) parser.objectReadContext()).findRootValueDeserializer(type);
+      ValueDeserializer<?> own = found instanceof ObjectDeserializer ? found.getDelegatee() : found;
+      return !(own instanceof AbstractDeserializer || own instanceof BeanDeserializer)
+          || !type.hasRawClass(own.handledType());
+    } catch (JacksonException e) { // only its subclasses must be readable
+      return false;
+    }
   }
 
   @Override

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.fasterxml.jackson.annotation.JsonAnySetter;
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -47,6 +50,45 @@ final class JsonCodecsTest {
   }
 
   static final class Express extends Letter {}
+
+  abstract static sealed class Parcel {
+    public final String id;
+    public final int grams;
+
+    Parcel(@JsonProperty("id") String id, @JsonProperty("grams") int grams) {
+      this.id = id;
+      this.grams = grams;
+    }
+  }
+
+  static final class Box extends Parcel {
+    Box(@JsonProperty("id") String id, @JsonProperty("grams") int grams) {
+      super(id, grams);
+    }
+  }
+
+  sealed interface Shape {
+    @JsonCreator
+    static Shape of(@JsonProperty("side") int side) {
+      return new Square(side);
+    }
+  }
+
+  record Square(int side) implements Shape {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.MINIMAL_CLASS)
+  interface Typed {}
+
+  static sealed class Note implements Typed {
+    public String id = "1";
+  }
+
+  static final class Memo extends Note {}
+
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  record Tolerant(String id) {}
+
+  record Trade(@JsonProperty("t") String number, @JsonProperty("T") String time) {}
 
   sealed interface Twins {
     record Paid(String id) implements Twins {}
@@ -138,6 +180,36 @@ final class JsonCodecsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 3})
+  void abstractSealedClass_mayHaveAConstructorWithParameters(int jackson) throws Exception {
+    Codec<Parcel> codec = json(jackson).of(Parcel.class);
+
+    assertThat(codec.decode(codec.encode(new Box("1", 20))))
+        .isInstanceOfSatisfying(Box.class, box -> assertThat(box.grams).isEqualTo(20));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void factoryOrInheritedTypeInfo_needsNoName(int jackson) throws Exception {
+    Codec<Note> notes = json(jackson).of(Note.class);
+
+    assertThat(json(jackson).of(Shape.class).decode(message("{'side':2}").build()))
+        .isEqualTo(new Square(2));
+    assertThat(notes.decode(Message.of(notes.encode(new Memo()).payload())))
+        .isExactlyInstanceOf(Memo.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void typeIdWithAnotherEnclosingClass_cannotBeDecoded(int jackson) throws Exception {
+    Codec<Event> codec = json(jackson).of(Event.class);
+
+    assertThat(codec.decode(event(null, "colleague.JsonCodecsTest$Paid"))).isEqualTo(new Paid("1"));
+    assertThatThrownBy(() -> codec.decode(event(null, "shop.Payout$Paid")))
+        .hasMessageContaining("'shop.Payout$Paid'");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
   void typeIdOfSpring_mayHaveAnotherPackage(int jackson) throws Exception {
     Codec<Event> codec = json(jackson).of(Event.class);
 
@@ -184,6 +256,26 @@ final class JsonCodecsTest {
     assertThat(codec.decode(message("{'Id':'1'}").build())).isEqualTo(new Paid("1"));
     assertThat(codec.decode(message("{'Id':'2','id':'1','ID':'3'}").build()))
         .isEqualTo(new Paid("1"));
+    assertThat(json(jackson).of(Tolerant.class).decode(message("{'x':0,'Id':'1'}").build()))
+        .isEqualTo(new Tolerant("1"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void fieldsThatDifferOnlyInCase_stayApart(int jackson) throws Exception {
+    Codec<Trade> codec = json(jackson).of(Trade.class);
+
+    assertThat(codec.decode(message("{'t':'1'}").build())).isEqualTo(new Trade("1", null));
+    assertThat(codec.decode(message("{'T':'1'}").build())).isEqualTo(new Trade(null, "1"));
+  }
+
+  @Test
+  void emptyPayloadOrTwoValues_isNamedByTheError() {
+    Codec<Paid> codec = JACKSON_3.of(Paid.class);
+
+    assertThatThrownBy(() -> codec.decode(message("").build())).hasMessageContaining("is empty");
+    assertThatThrownBy(() -> codec.decode(message("{'id':'1'} {'id':'2'}").build()))
+        .hasMessageContaining("more than one JSON value");
   }
 
   @ParameterizedTest

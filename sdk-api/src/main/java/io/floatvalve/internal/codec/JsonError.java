@@ -36,7 +36,7 @@ public final class JsonError {
           "the value is not valid for %s. Correct the publisher, or change the type or its format",
           BAD_CLASS,
           "Jackson cannot create %s. An abstract type needs @JsonTypeInfo, and a class needs a"
-              + " constructor or a module that Jackson can use");
+              + " constructor or a module that Jackson can use, and only one setter for each field");
 
   private final StringBuilder path;
   private final Function<Class<?>, Stream<String>> properties;
@@ -82,6 +82,9 @@ public final class JsonError {
       if (isFromApplication(each)) {
         return new IllegalArgumentException(path + ": " + each, each);
       }
+    }
+    if (String.valueOf(thrown.getMessage()).startsWith("Trailing token")) {
+      return because("the payload has more than one JSON value. Publish each one by itself");
     }
     String kind = chain.stream().flatMap(JsonError::kindsOf).findFirst().orElse(BAD_VALUE);
     String problem =

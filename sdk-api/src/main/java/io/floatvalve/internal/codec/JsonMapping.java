@@ -10,6 +10,12 @@ public interface JsonMapping {
   /** Throws the exception that {@link JsonError} creates if the JSON cannot be read. */
   @Nullable Object read(byte[] json);
 
+  /**
+   * Returns whether the mapper has its own rule for the declared type: type information, another
+   * class or a deserializer. Such a rule can come from an annotation, a module or a mix-in.
+   */
+  boolean hasOwnRule();
+
   /** Returns the mapping of a subclass, with the type arguments of the declared type. */
   JsonMapping forSubclass(Class<?> subclass);
 }

@@ -18,28 +18,20 @@ public final class JsonMessages<T> implements Codec<T> {
 
   /** Throws an {@link IllegalArgumentException} if a sealed type has two subclasses of one name. */
   public JsonMessages(Class<?> type, JsonMapping mapping) {
-    this(mapping, needsNames(type, mapping) ? new Subclasses(type) : null);
+    declared = mapping;
+    subclasses =
+        type.isSealed() && !type.isEnum() && !hasFactory(type) && !mapping.hasOwnRule()
+            ? new Subclasses(type)
+            : null;
   }
 
-  private JsonMessages(JsonMapping declared, @Nullable Subclasses subclasses) {
-    this.declared = declared;
-    this.subclasses = subclasses;
+  private static boolean hasFactory(Class<?> type) {
+    return Stream.of(type.getDeclaredMethods())
+        .flatMap(method -> Stream.of(method.getAnnotations()))
+        .anyMatch(each -> each.annotationType().getSimpleName().equals("JsonCreator"));
   }
 
-  private static boolean needsNames(Class<?> type, JsonMapping mapping) {
-    if (!type.isSealed() || type.isEnum()) {
-      return false;
-    }
-    return Modifier.isAbstract(type.getModifiers())
-        ? cannotCreate(type, new JsonMessages<>(mapping, null))
-        : Stream.of(type.getAnnotations())
-            .noneMatch(each -> each.annotationType().getSimpleName().equals("JsonTypeInfo"));
-  }
-
-  /**
-   * Returns whether a type is abstract, and its codec has no rule that chooses a subclass. It tries
-   * the codec, because such a rule can come from an annotation, a module or a mix-in.
-   */
+  /** Returns whether a type is abstract, and its codec has no rule that chooses a subclass. */
   public static boolean cannotCreate(Class<?> type, Codec<?> codec) {
     try {
       if (Modifier.isAbstract(type.getModifiers())) {
@@ -74,7 +66,11 @@ public final class JsonMessages<T> implements Codec<T> {
         subclasses == null
             ? declared
             : bySubclass.computeIfAbsent(subclasses.namedBy(message), declared::forSubclass);
-    Object value = mapping.read(Payloads.json(message));
+    byte[] json = Payloads.json(message);
+    if (json.length == 0) {
+      throw new IllegalArgumentException("the payload is empty");
+    }
+    Object value = mapping.read(json);
     if (value == null) {
       throw new IllegalArgumentException("the payload is the JSON value null");
     }

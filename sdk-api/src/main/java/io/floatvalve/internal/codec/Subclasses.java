@@ -57,7 +57,7 @@ public final class Subclasses {
     String type = message.type();
     String id = typeId(message);
     Class<?> ofType = type == null ? null : byName.get(type);
-    Class<?> ofId = id == null ? null : byName.get(simpleName(id));
+    Class<?> ofId = id == null ? null : withTypeId(id);
     Class<?> named = ofType != null ? ofType : ofId;
     if (named != null && (ofId == null || ofId == named)) {
       return named;
@@ -68,10 +68,20 @@ public final class Subclasses {
             .formatted(sealed.getName(), byName.keySet(), quoted(type), quoted(id)));
   }
 
-  /** Each service usually has its own copy of a class, in its own package. */
-  private static String simpleName(String className) {
-    return className.substring(
-        Math.max(className.lastIndexOf('.'), className.lastIndexOf('$')) + 1);
+  /**
+   * Each service usually has its own copy of a class, in its own package. An enclosing class must
+   * match, because it is often all that tells {@code Order.Created} from {@code Refund.Created}.
+   */
+  private @Nullable Class<?> withTypeId(String id) {
+    String name = withoutPackage(id);
+    Class<?> found = byName.get(name.substring(name.lastIndexOf('$') + 1));
+    return found != null && name.contains("$") && !name.equals(withoutPackage(found.getName()))
+        ? null
+        : found;
+  }
+
+  private static String withoutPackage(String className) {
+    return className.substring(className.lastIndexOf('.') + 1);
   }
 
   private static String quoted(@Nullable String name) {
