@@ -346,7 +346,7 @@ final class RelayTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"unordered", "bestEffort", "blocking"})
+  @ValueSource(strings = {"unordered", "bestEffort", "blocking", "acknowledged"})
   void publishWithoutAnOrderToKeep_isUnknownAfterALostConnection(String kind) {
     Publisher<byte[]> out = output().bestEffort(kind.equals("bestEffort")).open();
     time.broker.delayConfirms(1);
@@ -357,6 +357,7 @@ final class RelayTest {
               if (kind.equals("blocking")) {
                 out.publish(each.value());
               } else {
+                boolean unused = kind.equals("acknowledged") && each.ack();
                 pass(each, out);
               }
             });
@@ -388,6 +389,57 @@ final class RelayTest {
     assertThat(stored("in")).isZero();
     assertThat(time.broker.messages("out").stream().map(each -> each.payload()[0])).isSorted();
     assertThat(first.metrics()).anyMatch(each -> counts(each, "unknown"));
+  }
+
+  @Test
+  void close_doesNotWaitForAResend_ifTheConsumerHasLostItsConnectionToo() {
+    time.broker.delayConfirms(5);
+    MessageConsumer relay = relay(Form.ORDERED, consumerOf(1), output().open());
+    Time.sleep(1);
+    output.network.cut(60);
+    input.network.cut(60);
+    Time.sleep(1);
+
+    relay.close();
+
+    assertThat(Time.now()).isLessThan(5);
+    assertThat(output.metrics()).anyMatch(each -> counts(each, "unknown"));
+    assertThat(stored("in")).isOne();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void interceptorThatAcknowledgesAfterAFailedPublish_endsTheAttempts(Form form) {
+    Publisher<byte[]> parking = time.broker.connect().publisher("parked").open();
+    time.broker.delayConfirms(0.1);
+    settings =
+        settings.plusInterceptor(
+            new Interceptor() {
+              @Override
+              public CompletionStage<?> handle(
+                  String source, Delivery<?> delivery, Callable<CompletionStage<?>> next) {
+                return CompletableFuture.completedFuture(null)
+                    .thenCompose(unused -> stageOf(next))
+                    .exceptionallyCompose(
+                        failure -> parking.publishAsync(new byte[1]).thenRun(delivery::ack));
+              }
+            });
+    Publisher<byte[]> closed = output().open();
+    closed.close();
+
+    relay(form, consumerOf(10), closed);
+
+    assertThat(Time.within(10, () -> stored("in") == 0)).isTrue();
+    // After a failed batch, each message comes again for a call of its own.
+    assertThat(stored("parked")).isEqualTo(form == Form.BATCH ? 20 : 10);
+  }
+
+  private static CompletionStage<Void> stageOf(Callable<CompletionStage<?>> next) {
+    try {
+      return next.call().thenRun(() -> {});
+    } catch (Exception e) {
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   @Test
