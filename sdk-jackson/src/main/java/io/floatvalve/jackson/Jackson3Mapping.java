@@ -14,7 +14,6 @@ import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.PropertyName;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.ValueDeserializer;
-import tools.jackson.databind.deser.AbstractDeserializer;
 import tools.jackson.databind.deser.bean.BeanDeserializer;
 import tools.jackson.databind.exc.InvalidDefinitionException;
 import tools.jackson.databind.exc.MismatchedInputException;
@@ -63,14 +62,15 @@ final class Jackson3Mapping implements JsonMapping {
   }
 
   @Override
-  public boolean hasOwnRule() {
+  public boolean callsConstructor() {
     try (JsonParser parser = reader.createParser("")) {
-      ValueDeserializer<?> found =
-          ((DeserializationContext) parser.objectReadContext()).findRootValueDeserializer(type);
+      DeserializationContext context = (DeserializationContext) parser.objectReadContext();
+      ValueDeserializer<?> found = context.findRootValueDeserializer(type);
       ValueDeserializer<?> own = found instanceof ObjectDeserializer ? found.getDelegatee() : found;
-      return !(own instanceof AbstractDeserializer || own instanceof BeanDeserializer)
-          || !type.hasRawClass(own.handledType());
-    } catch (JacksonException e) { // only its subclasses must be readable
+      return own instanceof BeanDeserializer
+          && type.hasRawClass(own.handledType())
+          && context.introspectBeanDescription(type).getFactoryMethods().isEmpty();
+    } catch (JacksonException e) {
       return false;
     }
   }

@@ -155,6 +155,16 @@ final class Models {
     public int quantity = 7;
   }
 
+  static final class Limits {
+    @JsonProperty private final Integer most;
+    @JsonProperty private final List<String> names;
+
+    Limits() {
+      most = 100;
+      names = List.of("all");
+    }
+  }
+
   record Marker() {}
 
   static final class MarkerClass {}

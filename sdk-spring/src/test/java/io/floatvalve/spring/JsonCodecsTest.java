@@ -76,6 +76,27 @@ final class JsonCodecsTest {
 
   record Square(int side) implements Shape {}
 
+  abstract static sealed class Code {
+    public static Code valueOf(String text) {
+      return new ShortCode();
+    }
+  }
+
+  static final class ShortCode extends Code {}
+
+  static sealed class Account {
+    public String id = "1";
+
+    @JsonCreator
+    static Account of(@JsonProperty("id") String id) {
+      return new Account();
+    }
+  }
+
+  static final class Savings extends Account {}
+
+  record Holder(@JsonIgnoreProperties(ignoreUnknown = true) Paid paid) {}
+
   @JsonTypeInfo(use = JsonTypeInfo.Id.MINIMAL_CLASS)
   interface Typed {}
 
@@ -89,6 +110,8 @@ final class JsonCodecsTest {
   record Tolerant(String id) {}
 
   record Trade(@JsonProperty("t") String number, @JsonProperty("T") String time) {}
+
+  record Trades(String symbol, Trade last) {}
 
   sealed interface Twins {
     record Paid(String id) implements Twins {}
@@ -176,6 +199,9 @@ final class JsonCodecsTest {
 
     assertThat(codec.decode(codec.encode(new Express()))).isExactlyInstanceOf(Express.class);
     assertThat(codec.decode(codec.encode(new Letter()))).isExactlyInstanceOf(Letter.class);
+
+    Codec<Account> accounts = json(jackson).of(Account.class);
+    assertThat(accounts.decode(accounts.encode(new Savings()))).isInstanceOf(Savings.class);
   }
 
   @ParameterizedTest
@@ -194,6 +220,8 @@ final class JsonCodecsTest {
 
     assertThat(json(jackson).of(Shape.class).decode(message("{'side':2}").build()))
         .isEqualTo(new Square(2));
+    assertThat(json(jackson).of(Code.class).decode(message("'a'").build()))
+        .isInstanceOf(ShortCode.class);
     assertThat(notes.decode(Message.of(notes.encode(new Memo()).payload())))
         .isExactlyInstanceOf(Memo.class);
   }
@@ -258,6 +286,8 @@ final class JsonCodecsTest {
         .isEqualTo(new Paid("1"));
     assertThat(json(jackson).of(Tolerant.class).decode(message("{'x':0,'Id':'1'}").build()))
         .isEqualTo(new Tolerant("1"));
+    assertThat(json(jackson).of(Holder.class).decode(message("{'paid':{'Id':'1'}}").build()))
+        .isEqualTo(new Holder(new Paid("1")));
   }
 
   @ParameterizedTest
@@ -267,6 +297,11 @@ final class JsonCodecsTest {
 
     assertThat(codec.decode(message("{'t':'1'}").build())).isEqualTo(new Trade("1", null));
     assertThat(codec.decode(message("{'T':'1'}").build())).isEqualTo(new Trade(null, "1"));
+    assertThat(
+            json(jackson)
+                .of(Trades.class)
+                .decode(message("{'Symbol':'s','last':{'t':'1'}}").build()))
+        .isEqualTo(new Trades("s", new Trade("1", null)));
   }
 
   @Test

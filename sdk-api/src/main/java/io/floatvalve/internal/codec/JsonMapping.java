@@ -10,11 +10,8 @@ public interface JsonMapping {
   /** Throws the exception that {@link JsonError} creates if the JSON cannot be read. */
   @Nullable Object read(byte[] json);
 
-  /**
-   * Returns whether the mapper has its own rule for the declared type: type information, another
-   * class or a deserializer. Such a rule can come from an annotation, a module or a mix-in.
-   */
-  boolean hasOwnRule();
+  /** Returns whether the mapper knows no other way to create the type than by its constructor. */
+  boolean callsConstructor();
 
   /** Returns the mapping of a subclass, with the type arguments of the declared type. */
   JsonMapping forSubclass(Class<?> subclass);

@@ -18,20 +18,35 @@ public final class JsonMessages<T> implements Codec<T> {
 
   /** Throws an {@link IllegalArgumentException} if a sealed type has two subclasses of one name. */
   public JsonMessages(Class<?> type, JsonMapping mapping) {
-    declared = mapping;
-    subclasses =
-        type.isSealed() && !type.isEnum() && !hasFactory(type) && !mapping.hasOwnRule()
-            ? new Subclasses(type)
-            : null;
+    this(mapping, needsNames(type, mapping) ? new Subclasses(type) : null);
   }
 
-  private static boolean hasFactory(Class<?> type) {
-    return Stream.of(type.getDeclaredMethods())
-        .flatMap(method -> Stream.of(method.getAnnotations()))
-        .anyMatch(each -> each.annotationType().getSimpleName().equals("JsonCreator"));
+  private JsonMessages(JsonMapping declared, @Nullable Subclasses subclasses) {
+    this.declared = declared;
+    this.subclasses = subclasses;
   }
 
-  /** Returns whether a type is abstract, and its codec has no rule that chooses a subclass. */
+  private static boolean needsNames(Class<?> type, JsonMapping mapping) {
+    if (!type.isSealed() || type.isEnum()) {
+      return false;
+    }
+    return Modifier.isAbstract(type.getModifiers())
+        ? mapping.callsConstructor() || cannotCreate(type, new JsonMessages<>(mapping, null))
+        : !hasTypeInfo(type);
+  }
+
+  private static boolean hasTypeInfo(@Nullable Class<?> type) {
+    return type != null
+        && (Stream.of(type.getAnnotations())
+                .anyMatch(each -> each.annotationType().getSimpleName().equals("JsonTypeInfo"))
+            || hasTypeInfo(type.getSuperclass())
+            || Stream.of(type.getInterfaces()).anyMatch(JsonMessages::hasTypeInfo));
+  }
+
+  /**
+   * Returns whether a type is abstract, and its codec has no rule that chooses a subclass. It tries
+   * the codec, because such a rule can come from an annotation, a module or a mix-in.
+   */
   public static boolean cannotCreate(Class<?> type, Codec<?> codec) {
     try {
       if (Modifier.isAbstract(type.getModifiers())) {
