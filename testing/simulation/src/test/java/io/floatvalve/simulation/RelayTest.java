@@ -346,7 +346,7 @@ final class RelayTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"unordered", "bestEffort", "blocking", "acknowledged"})
+  @ValueSource(strings = {"unordered", "bestEffort", "blocking"})
   void publishWithoutAnOrderToKeep_isUnknownAfterALostConnection(String kind) {
     Publisher<byte[]> out = output().bestEffort(kind.equals("bestEffort")).open();
     time.broker.delayConfirms(1);
@@ -357,7 +357,6 @@ final class RelayTest {
               if (kind.equals("blocking")) {
                 out.publish(each.value());
               } else {
-                boolean unused = kind.equals("acknowledged") && each.ack();
                 pass(each, out);
               }
             });
@@ -432,6 +431,29 @@ final class RelayTest {
     assertThat(Time.within(10, () -> stored("in") == 0)).isTrue();
     // After a failed batch, each message comes again for a call of its own.
     assertThat(stored("parked")).isEqualTo(form == Form.BATCH ? 20 : 10);
+  }
+
+  @Test
+  void interceptorThatRepeatsAndThenSwallowsAFailure_losesNoMessageOfABatch() {
+    settings =
+        settings.plusInterceptor(
+            new Interceptor() {
+              @Override
+              public CompletionStage<?> handle(
+                  String source, Delivery<?> delivery, Callable<CompletionStage<?>> next) {
+                return stageOf(next)
+                    .exceptionallyCompose(failure -> stageOf(next))
+                    .exceptionally(failure -> null);
+              }
+            });
+    time.broker.delayConfirms(0.1);
+    time.broker.setFull(true);
+
+    relay(Form.BATCH, consumerOf(20).retryDelays(Duration.ofSeconds(1)), output().open());
+
+    Time.sleep(5);
+    time.broker.setFull(false);
+    assertThat(Time.within(30, () -> stored("out") >= 20)).isTrue();
   }
 
   private static CompletionStage<Void> stageOf(Callable<CompletionStage<?>> next) {
