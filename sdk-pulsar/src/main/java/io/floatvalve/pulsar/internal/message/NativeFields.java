@@ -1,6 +1,6 @@
 package io.floatvalve.pulsar.internal.message;
 
-import io.floatvalve.internal.util.MessageAttachment;
+import io.floatvalve.internal.spi.MessageAttachment;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

@@ -1,4 +1,4 @@
-package io.floatvalve.internal.util;
+package io.floatvalve.internal.spi;
 
 import io.floatvalve.Message;
 import java.lang.invoke.MethodHandles;
