@@ -15,8 +15,7 @@ public final class PublishWithOutcomes {
     String uri = args.length > 0 ? args[0] : "amqp://localhost";
     try (var messaging = RabbitMessaging.create(uri)) {
       messaging.declareExchange("shop", "direct");
-      messaging.declare(
-          RabbitQueue.quorum("shop-orders").withoutDeliveryLimit().bind("shop", "order"));
+      messaging.declare(RabbitQueue.quorum("shop-orders").bind("shop", "order"));
 
       var orders = messaging.exchangePublisher("shop", "order", JsonCodec.of(Order.class)).open();
       for (int id = 1; id <= 3; id++) {

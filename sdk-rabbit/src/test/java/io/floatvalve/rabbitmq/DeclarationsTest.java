@@ -111,7 +111,7 @@ class DeclarationsTest extends TopologyFixture {
 
     assertThatThrownBy(() -> messaging.declare(RabbitQueue.quorum(queue)))
         .isInstanceOf(MessagingException.class)
-        .hasMessageContainingAll(queue, "received none", "'7'", "with the settings that it has");
+        .hasMessageContainingAll(queue, "x-delivery-limit", "'7'", "with the settings that it has");
     assertThat(broker.stored(queue)).containsExactly("kept");
   }
 

@@ -70,9 +70,7 @@ final class TemporaryDestination implements AutoCloseable {
     ConsumerBuilder<byte[]> consumer;
     if (messaging instanceof RabbitMessaging rabbit) {
       RabbitQueue queue =
-          type == QueueType.QUORUM
-              ? RabbitQueue.quorum(name).withoutDeliveryLimit()
-              : RabbitQueue.classic(name);
+          type == QueueType.QUORUM ? RabbitQueue.quorum(name) : RabbitQueue.classic(name);
       rabbit.declare(queue.argument("x-expires", EXPIRY_MILLIS));
       consumer = rabbit.consumer(name).declareRetryQueues(false);
     } else {
