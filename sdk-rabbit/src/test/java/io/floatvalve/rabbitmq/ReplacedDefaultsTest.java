@@ -3,18 +3,22 @@ package io.floatvalve.rabbitmq;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FaultProxy.Direction.FROM_BROKER;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.NoOpMetricsCollector;
+import com.rabbitmq.client.Consumer;
+import com.rabbitmq.client.observation.ObservationCollector;
 import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
-import io.floatvalve.testkit.CapturedLog;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.TestAuthority;
 import io.floatvalve.testkit.TlsProxy;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +30,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -97,19 +102,7 @@ final class ReplacedDefaultsTest {
   @Test
   void messageWhoseDeliveryThrows_isRedelivered_andOtherConsumersContinue() throws Exception {
     AtomicInteger deliveries = new AtomicInteger();
-    NoOpMetricsCollector failsOnce =
-        new NoOpMetricsCollector() {
-          @Override
-          public void consumedMessage(Channel channel, long tag, String consumerTag) {
-            if (deliveries.incrementAndGet() == 5) {
-              throw new IllegalStateException("caused by the test");
-            }
-          }
-        };
-    var builder =
-        RabbitMessaging.builder()
-            .uri(node.uri())
-            .connectionFactory(factory -> factory.setMetricsCollector(failsOnce));
+    var builder = failingDeliveries(() -> deliveries.incrementAndGet() == 5);
     try (ConsumerFixture fixture = new ConsumerFixture(node, builder)) {
       String queue = fixture.queue("classic");
       for (int i = 0; i < 20; i++) {
@@ -133,19 +126,7 @@ final class ReplacedDefaultsTest {
   @ValueSource(strings = {"", ".retry"})
   void deliveriesThatKeepThrowing_stopTheConsumer_beforeTheBrokerDropsMessages(String suffix)
       throws Exception {
-    NoOpMetricsCollector fails =
-        new NoOpMetricsCollector() {
-          @Override
-          public void consumedMessage(Channel channel, long tag, String consumerTag) {
-            throw new IllegalStateException("caused by the test");
-          }
-        };
-    var builder =
-        RabbitMessaging.builder()
-            .uri(node.uri())
-            .connectionFactory(factory -> factory.setMetricsCollector(fails));
-    try (CapturedLog log = CapturedLog.start();
-        ConsumerFixture fixture = new ConsumerFixture(node, builder)) {
+    try (ConsumerFixture fixture = new ConsumerFixture(node, failingDeliveries(() -> true))) {
       String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 4));
 
       fixture.messaging.consumer(queue).prefetch(10).start(each -> {});
@@ -156,17 +137,57 @@ final class ReplacedDefaultsTest {
               () -> assertThat(fixture.messaging.explain()).contains("restart the consumer"));
       assertThat(fixture.messaging.health().status()).isEqualTo(Health.Status.DOWN);
       eventually().during(Duration.ofSeconds(2)).until(() -> fixture.ready(queue + suffix) == 20);
-      String collector = "MetricsCollector " + fails.getClass().getName();
       assertThat(fixture.events)
           .filteredOn(each -> each.text().contains("restart the consumer"))
           .singleElement()
           .extracting(Event::text)
           .asString()
-          .contains("has stopped", collector)
+          .contains("has stopped")
           .doesNotContain("keeps trying");
-      assertThat(log.text().lines().filter(line -> line.contains(collector)))
-          .anyMatch(line -> line.contains("ERROR"))
-          .noneMatch(line -> line.contains("bug"));
+    }
+  }
+
+  /** An {@link ObservationCollector} can wrap each consumer of RabbitMQ's client. */
+  private RabbitMessaging.Builder failingDeliveries(BooleanSupplier fails) {
+    ObservationCollector wrapping =
+        proxy(
+            ObservationCollector.class,
+            (self, method, arguments) -> {
+              if (!method.getName().equals("basicConsume")) {
+                return method.invoke(ObservationCollector.NO_OP, arguments);
+              }
+              return proxy(
+                  Consumer.class,
+                  (wrapper, event, values) -> {
+                    if (event.getName().equals("handleDelivery") && fails.getAsBoolean()) {
+                      throw new IllegalStateException("caused by the test");
+                    }
+                    return event.invoke(arguments[2], values);
+                  });
+            });
+    return RabbitMessaging.builder()
+        .uri(node.uri())
+        .connectionFactory(factory -> factory.setObservationCollector(wrapping));
+  }
+
+  private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+  }
+
+  @Test
+  void silentAddress_endsARequest_althoughTheConnectionTimeoutIsOff() throws Exception {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      RabbitBroker broker =
+          Brokers.broker(
+              Brokers.builder("amqps://127.0.0.1:" + silent.getLocalPort())
+                  .connectionFactory(factory -> factory.setConnectionTimeout(0)));
+      try {
+        assertThatThrownBy(
+                () -> broker.connectionFor("any").getFromAnyAddress(Duration.ofMillis(200)))
+            .hasMessageContaining("no connection");
+      } finally {
+        broker.close(Duration.ZERO);
+      }
     }
   }
 

@@ -157,7 +157,7 @@ public final class BrokerErrors {
    * Returns whether the broker's limit for connections or channels was reached. The broker still
    * counts connections that were lost a moment ago, so another attempt can succeed.
    */
-  private static boolean isLimitReached(@Nullable CloseReason closing) {
+  static boolean isLimitReached(@Nullable CloseReason closing) {
     return closing != null
         && closing.code() == AMQP.NOT_ALLOWED
         && closing.text().contains("limit");

@@ -3,7 +3,7 @@ package io.floatvalve.rabbitmq.internal.prefetch;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.DefaultConsumer;
 import com.rabbitmq.client.Envelope;
-import io.floatvalve.rabbitmq.internal.connection.ConsumerMetrics;
+import io.floatvalve.rabbitmq.internal.connection.CollectorGuard;
 import io.floatvalve.rabbitmq.internal.connection.DeliveryFailureListener;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * without waiting for the response, so this class finds its consumer. Thread-safe.
  */
 public final class UnregisteredTags extends DefaultConsumer
-    implements DeliveryFailureListener, ConsumerMetrics.UnknownTags {
+    implements DeliveryFailureListener, CollectorGuard.UnknownTags {
   private final Map<String, ChannelConsumer> consumers = new ConcurrentHashMap<>();
   private final ChannelConsumer unknown;
   private final ChannelConsumer.Listener listener;
