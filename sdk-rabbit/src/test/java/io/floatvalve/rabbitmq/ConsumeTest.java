@@ -117,6 +117,7 @@ class ConsumeTest {
         fixture
             .messaging
             .consumer(queue)
+            .assumeSingleConsumer()
             .ordered()
             .retryDelays(Duration.ofMillis(30))
             .start(
@@ -146,6 +147,7 @@ class ConsumeTest {
       try (MessageConsumer consumer =
           cut.messaging
               .consumer(queue)
+              .assumeSingleConsumer()
               .ordered()
               .streamOffset(50)
               .start(
@@ -265,7 +267,8 @@ class ConsumeTest {
     fixture.publish(queue, 0, 200);
     var builder = fixture.messaging.consumer(queue);
 
-    try (PullConsumer<byte[]> consumer = (ordered ? builder.ordered() : builder).pull()) {
+    try (PullConsumer<byte[]> consumer =
+        (ordered ? builder.assumeSingleConsumer().ordered() : builder).pull()) {
       for (int i = 0; i < 10; i++) {
         next(consumer).ack();
       }

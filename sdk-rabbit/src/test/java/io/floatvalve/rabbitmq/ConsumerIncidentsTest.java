@@ -213,7 +213,7 @@ class ConsumerIncidentsTest {
       slow.publish(queue, 0, 3);
       Set<Integer> done = ConcurrentHashMap.newKeySet();
       CountDownLatch first = new CountDownLatch(1);
-      var builder = slow.messaging.consumer(queue).ordered();
+      var builder = slow.messaging.consumer(queue).assumeSingleConsumer().ordered();
       try (MessageConsumer consumer =
           builder.start(
               delivery -> {

@@ -133,8 +133,8 @@ class ConsumerTimeoutTest {
     var builder = fixture.messaging.consumer(queue).declareRetryQueues(false).retryDelays(LONG);
     var configured =
         switch (order) {
-          case "ordered" -> builder.ordered();
-          case "key" -> builder.orderedBy(message -> "same");
+          case "ordered" -> builder.assumeSingleConsumer().ordered();
+          case "key" -> builder.assumeSingleConsumer().orderedBy(message -> "same");
           default -> builder;
         };
     MessageConsumer consumer = configured.start(this::handleUnlessBroken);
@@ -219,9 +219,13 @@ class ConsumerTimeoutTest {
     builder.concurrency(
         100); // keeps the ceiling of the prefetch above 80, however short the timeout is
     if (ordered) {
-      builder.orderedBy(
-          message ->
-              Integer.parseInt(ConsumerFixture.text(message.payload())) >= 100 ? "bad" : "good");
+      builder
+          .assumeSingleConsumer()
+          .orderedBy(
+              message ->
+                  Integer.parseInt(ConsumerFixture.text(message.payload())) >= 100
+                      ? "bad"
+                      : "good");
     }
     builder.start(
         delivery -> {
@@ -306,7 +310,13 @@ class ConsumerTimeoutTest {
     }
 
     MessageConsumer startFailingConsumer(String queue) {
-      return fixture.messaging.consumer(queue).ordered().retryDelays(LONG).start(Delivery::retry);
+      return fixture
+          .messaging
+          .consumer(queue)
+          .assumeSingleConsumer()
+          .ordered()
+          .retryDelays(LONG)
+          .start(Delivery::retry);
     }
 
     /** On a busy machine, the API can be slower than the short consumer timeout of these tests. */
@@ -387,6 +397,7 @@ class ConsumerTimeoutTest {
     fixture
         .messaging
         .consumer(queue)
+        .assumeSingleConsumer()
         .ordered()
         .retryDelays(LONG)
         .maxAttempts(3)
@@ -422,7 +433,13 @@ class ConsumerTimeoutTest {
       eventually().until(() -> fixture.broker.withChannel(c -> c.basicGet(queue, false) != null));
     }
 
-    fixture.messaging.consumer(queue).ordered().retryDelays(LONG).start(this::handleUnlessBroken);
+    fixture
+        .messaging
+        .consumer(queue)
+        .assumeSingleConsumer()
+        .ordered()
+        .retryDelays(LONG)
+        .start(this::handleUnlessBroken);
 
     eventually().until(() -> reconnects() > 0);
     eventually()

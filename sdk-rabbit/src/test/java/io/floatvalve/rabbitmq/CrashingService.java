@@ -31,7 +31,7 @@ record CrashingService(int deadly, List<String> options) {
 
   private void consume(RabbitConsumerBuilder<byte[]> builder) throws InterruptedException {
     if (options.contains("ordered")) {
-      builder.orderedBy(message -> "key " + number(message) % KEYS);
+      builder.assumeSingleConsumer().orderedBy(message -> "key " + number(message) % KEYS);
     }
     if (options.contains("fixed")) {
       builder.prefetch(options.contains("large") ? 5_000 : 100);

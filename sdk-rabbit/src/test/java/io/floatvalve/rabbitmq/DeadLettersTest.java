@@ -288,7 +288,8 @@ final class DeadLettersTest {
     f.publish(dead, 0, 20);
     List<String> received = new ArrayList<>();
 
-    try (var consumer = f.messaging.consumer(origin).ordered().prefetch(1).pull()) {
+    try (var consumer =
+        f.messaging.consumer(origin).assumeSingleConsumer().ordered().prefetch(1).pull()) {
       eventually().until(() -> f.consumers(origin) > 0);
       var replay =
           CompletableFuture.supplyAsync(

@@ -94,6 +94,7 @@ class ForeignQueueTest {
     AtomicInteger redelivered = new AtomicInteger();
     on.messaging
         .consumer(queue)
+        .assumeSingleConsumer()
         .orderedBy(
             message -> "key " + Integer.parseInt(ConsumerFixture.text(message.payload())) % 2)
         .start(

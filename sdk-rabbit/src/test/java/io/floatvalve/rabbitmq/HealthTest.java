@@ -57,6 +57,7 @@ final class HealthTest {
       fixture
           .messaging
           .consumer(queue, Codec.text())
+          .assumeSingleConsumer()
           .orderedBy(message -> new String(message.payload(), UTF_8))
           .start(
               delivery -> {

@@ -82,6 +82,7 @@ final class LoggedFindingsTest {
     messaging
         .consumer(queue)
         .name("new orders")
+        .assumeSingleConsumer()
         .orderedBy(Message::key)
         .concurrency(4)
         .prefetch(50)

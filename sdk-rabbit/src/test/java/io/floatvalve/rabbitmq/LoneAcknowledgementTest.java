@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 @NeedsRabbit
 final class LoneAcknowledgementTest {
   private static final RabbitConsumerSettings LONG_DELAY =
-      new RabbitConsumerSettings(null, 0, false, null, Duration.ofHours(1), false, null, false);
+      new RabbitConsumerSettings(
+          null, 0, false, false, null, Duration.ofHours(1), false, null, false);
 
   @Test
   void loneMessage_isAcknowledgedAtOnce_andThoseRightAfterItTogether(RabbitNode node)

@@ -34,7 +34,7 @@ final class LowRateLimitTest {
           fixture.messaging.consumer(queue).rateLimit(RateLimit.messages(20, Duration.ofHours(1)));
       AtomicInteger calls = new AtomicInteger();
 
-      (oneKey ? builder.orderedBy(message -> "key") : builder)
+      (oneKey ? builder.assumeSingleConsumer().orderedBy(message -> "key") : builder)
           .start(
               delivery -> {
                 calls.incrementAndGet();

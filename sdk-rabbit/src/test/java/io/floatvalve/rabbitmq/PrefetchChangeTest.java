@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.Received;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
+import io.floatvalve.rabbitmq.internal.connection.WriteBuffer;
 import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -268,6 +271,7 @@ class PrefetchChangeTest {
             null,
             0,
             exclusive,
+            false,
             null,
             RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY,
             true,
@@ -384,19 +388,15 @@ class PrefetchChangeTest {
     String queue = fixture.queue("classic");
     fixture.publish(queue, 0, 3);
     RabbitNode node = RabbitNode.shared();
+    CompletableFuture<Boolean> end = new CompletableFuture<>();
     try (FaultProxy proxy = node.openProxy();
         SubscriptionFixture cut =
             new SubscriptionFixture(
                 RabbitNode.of("amqp://guest:guest@" + proxy.host() + ":" + proxy.port()))) {
-      ReceiveLink link =
-          cut.open(
-              queue,
-              4,
-              1L << 30,
-              new RabbitConsumerSettings(
-                  null, 0, false, null, Duration.ofMinutes(1), true, null, false));
+      ReceiveLink link = cut.open(queue, 4);
       link.setPrefetch(100, 0);
       eventually().until(() -> link.waiting() == 3);
+      stopTimer(Objects.requireNonNull(cut.broker.connectionFor(queue).current()).timer(), end);
       for (int i = 0; i < 3; i++) {
         link.ack(Objects.requireNonNull(link.poll()));
       }
@@ -405,7 +405,32 @@ class PrefetchChangeTest {
       eventually().until(() -> !cut.events.isEmpty());
 
       assertThat(link.flush(TIMEOUT)).isEqualTo(3);
+    } finally {
+      end.complete(true);
     }
+  }
+
+  /**
+   * Occupies the thread that writes acknowledgements. A long delay would not hold them back,
+   * because it also writes them when a subscription ends, which can be after the first deliveries.
+   */
+  private static void stopTimer(ConnectionTimer timer, CompletableFuture<Boolean> until) {
+    CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+    timer.add(
+        new ConnectionTimer.Task() {
+          @Override
+          public long nextRunNanos() {
+            return stopped.isDone() ? ConnectionTimer.NEVER : 0;
+          }
+
+          @Override
+          public void run(WriteBuffer out) {
+            stopped.complete(true);
+            until.join();
+          }
+        });
+    timer.wakeAt(0);
+    stopped.join();
   }
 
   @Test
@@ -460,6 +485,7 @@ class PrefetchChangeTest {
         queue.declaration(),
         0,
         exclusive,
+        false,
         null,
         RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY,
         true,

@@ -31,7 +31,7 @@ final class PublishingReplierTest extends TopologyFixture {
     messaging.declare(RabbitQueue.classic(audit));
     var out = messaging.exchangePublisher("amq.direct", audit, Codec.text()).open();
     var requests = messaging.consumer(queue, Codec.text()).retryDelays(Duration.ZERO);
-    (ordered ? requests.ordered() : requests)
+    (ordered ? requests.assumeSingleConsumer().ordered() : requests)
         .startReplying(
             Codec.text(),
             request -> {

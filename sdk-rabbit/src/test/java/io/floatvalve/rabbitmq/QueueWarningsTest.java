@@ -64,7 +64,7 @@ class QueueWarningsTest {
 
   @Test
   void defaultDeliveryLimit_warnsOnce() {
-    fixture.messaging.declare(RabbitQueue.quorum(queue));
+    fixture.messaging.declare(RabbitQueue.quorum(queue).withDefaultDeliveryLimit());
 
     consumeOnTwoChannels(fixture.messaging.consumer(queue).deadLetter(queue + ".dead"));
 
@@ -79,14 +79,13 @@ class QueueWarningsTest {
     switch (kind) {
       case "declare" -> fixture.messaging.declare(queue);
       case "unlimited" ->
-          fixture.messaging.declare(
-              RabbitQueue.quorum(queue).withoutDeliveryLimit().singleActiveConsumer());
+          fixture.messaging.declare(RabbitQueue.quorum(queue).singleActiveConsumer());
       case "high limit" -> fixture.declare(queue, "quorum", Map.of("x-delivery-limit", 1_001));
       case "exchange" -> fixture.declare(queue, "quorum", Map.of("x-dead-letter-exchange", ""));
       default -> fixture.declare(queue, "classic", Map.of());
     }
 
-    consumeOnTwoChannels(fixture.messaging.consumer(queue).ordered());
+    consumeOnTwoChannels(fixture.messaging.consumer(queue).assumeSingleConsumer().ordered());
 
     assertThat(warnings()).isEmpty();
   }
@@ -107,7 +106,7 @@ class QueueWarningsTest {
             RabbitMessaging.builder().uri(node.uri()).managementUri(admin.url()).build()) {
       admin.answer(200, ("{'effective_policy_definition': {" + policy + "}}").replace('\'', '"'));
 
-      instance.consumer(queue).ordered().start(delivery -> {});
+      instance.consumer(queue).assumeSingleConsumer().ordered().start(delivery -> {});
 
       eventually().until(() -> !admin.authorizations().isEmpty());
       eventually().during(Duration.ofSeconds(1)).until(() -> warnings().size() == expected);
@@ -125,7 +124,7 @@ class QueueWarningsTest {
     fixture.addBusyConsumer(queue);
     var builder = fixture.messaging.consumer(queue);
 
-    consumeOnTwoChannels(ordered ? builder.ordered() : builder);
+    consumeOnTwoChannels(ordered ? builder.assumeSingleConsumer().ordered() : builder);
 
     assertThat(warnings()).hasSize(expected).allMatch(each -> each.contains("another consumer"));
   }

@@ -105,7 +105,13 @@ class QuorumCeilingTest {
 
     assertThat(
             takenInOutage(
-                queue, fixture.messaging.consumer(queue).orderedBy(message -> "one key"), kind))
+                queue,
+                fixture
+                    .messaging
+                    .consumer(queue)
+                    .assumeSingleConsumer()
+                    .orderedBy(message -> "one key"),
+                kind))
         .isLessThanOrEqualTo(250);
     eventually().until(() -> fixture.ready(queue) >= MESSAGES - 250);
   }
@@ -117,7 +123,11 @@ class QuorumCeilingTest {
     fixture.publish(queue, 0, MESSAGES);
     read(fixture, queue, 250);
 
-    assertThat(takenInOutage(queue, fixture.messaging.consumer(queue).ordered(), "handler"))
+    assertThat(
+            takenInOutage(
+                queue,
+                fixture.messaging.consumer(queue).assumeSingleConsumer().ordered(),
+                "handler"))
         .isEqualTo(250);
 
     eventually().until(() -> fixture.ready(queue) == MESSAGES);
@@ -150,7 +160,11 @@ class QuorumCeilingTest {
         RabbitMessaging instance =
             RabbitMessaging.builder().uri(fixture.node.uri()).managementUri(admin.url()).build()) {
       admin.answer(200, "{\"effective_policy_definition\": {\"delivery-limit\": 1000000}}");
-      instance.consumer(queue).ordered().start(each -> handled.add(ConsumerFixture.number(each)));
+      instance
+          .consumer(queue)
+          .assumeSingleConsumer()
+          .ordered()
+          .start(each -> handled.add(ConsumerFixture.number(each)));
 
       eventually().until(() -> handled.size() == 400);
       assertThat(handled).isSorted();
@@ -169,7 +183,9 @@ class QuorumCeilingTest {
             RabbitMessaging.builder().uri(fixture.node.uri()).managementUri(admin.url()).build()) {
       admin.answer(status, "{\"effective_policy_definition\": {}}");
 
-      assertThat(takenInOutage(queue, instance.consumer(queue).ordered(), "handler"))
+      assertThat(
+              takenInOutage(
+                  queue, instance.consumer(queue).assumeSingleConsumer().ordered(), "handler"))
           .isLessThanOrEqualTo(250);
     }
   }

@@ -81,6 +81,7 @@ class QuorumOrderTest {
       var builder =
           instance
               .consumer(queue)
+              .assumeSingleConsumer()
               .orderedBy(message -> "key " + Integer.parseInt(text(message.payload())) % KEYS)
               .retryDelays(LONG);
       PullConsumer<byte[]> pulled = kind.equals("pull") ? builder.pull() : null;
@@ -153,6 +154,7 @@ class QuorumOrderTest {
         fixture
             .messaging
             .consumer(queue)
+            .assumeSingleConsumer()
             .ordered()
             .memoryLimit(4 << 20)
             .start(d -> release.await());
@@ -185,7 +187,7 @@ class QuorumOrderTest {
       String queue = stalled.queue("quorum");
       stalled.publish(queue, 0, 100);
       try (PullConsumer<byte[]> consumer =
-          stalled.messaging.consumer(queue).ordered().prefetch(40).pull()) {
+          stalled.messaging.consumer(queue).assumeSingleConsumer().ordered().prefetch(40).pull()) {
         eventually().until(() -> stalled.ready(queue) == 60);
         node.eval(
             "sys:suspend(ra_log_wal), spawn(fun() -> timer:sleep(3000), sys:resume(ra_log_wal) end).");
@@ -215,7 +217,12 @@ class QuorumOrderTest {
       stalled.publish(queue, 0, 200);
       try (RabbitMessaging instance = watch(through(node, proxy).build())) {
         PullConsumer<byte[]> consumer =
-            instance.consumer(queue).ordered().prefetch(40 + unhandled).pull();
+            instance
+                .consumer(queue)
+                .assumeSingleConsumer()
+                .ordered()
+                .prefetch(40 + unhandled)
+                .pull();
         eventually().until(() -> tap.methods("basic.deliver").size() == 40 + unhandled);
         node.eval("sys:suspend(ra_log_wal).");
         try {

@@ -74,8 +74,9 @@ class QuorumPrefetchTest {
     return queue;
   }
 
-  private static ConsumerBuilder<byte[]> byKey(ConsumerBuilder<byte[]> builder) {
+  private static ConsumerBuilder<byte[]> byKey(RabbitConsumerBuilder<byte[]> builder) {
     return builder
+        .assumeSingleConsumer()
         .orderedBy(message -> "key " + Integer.parseInt(text(message.payload())) % KEYS)
         .retryDelays(Duration.ofMillis(200));
   }
@@ -134,7 +135,7 @@ class QuorumPrefetchTest {
     String queue = queue(singleActive, 1_000);
     read(fixture, queue, 250);
 
-    fixture.messaging.consumer(queue).ordered().pull().close();
+    fixture.messaging.consumer(queue).assumeSingleConsumer().ordered().pull().close();
 
     awaitReady(queue, 1_000);
     assertThat(readAll(fixture, queue)).isSorted();
@@ -166,6 +167,7 @@ class QuorumPrefetchTest {
           fixture
               .messaging
               .consumer(queue)
+              .assumeSingleConsumer()
               .ordered()
               .start(
                   delivery -> {
@@ -195,6 +197,7 @@ class QuorumPrefetchTest {
           fixture
               .messaging
               .consumer(queue)
+              .assumeSingleConsumer()
               .orderedBy(message -> "one key")
               .memoryLimit(10 << 20)
               .retryDelays(Duration.ofMillis(200))
@@ -287,7 +290,7 @@ class QuorumPrefetchTest {
 
     for (int start = 0; start < 5; start++) {
       var builder = fixture.messaging.consumer(queue);
-      runInOutage(queue, keyed ? byKey(builder) : builder.ordered());
+      runInOutage(queue, keyed ? byKey(builder) : builder.assumeSingleConsumer().ordered());
     }
 
     assertThat(countRedelivered(queue, 1_000)).isLessThanOrEqualTo(most);
@@ -301,7 +304,7 @@ class QuorumPrefetchTest {
     read(fixture, queue, 2_000);
 
     for (int start = 0; start < 2; start++) {
-      runInOutage(queue, fixture.messaging.consumer(queue).ordered());
+      runInOutage(queue, fixture.messaging.consumer(queue).assumeSingleConsumer().ordered());
     }
 
     assertThat(countRedelivered(queue, 3_000)).isBetween(2_001L, 2_130L);
@@ -315,7 +318,7 @@ class QuorumPrefetchTest {
         .untilAsserted(
             () ->
                 assertThat(fixture.messaging.health().findings())
-                    .anyMatch(each -> each.advice().contains("withoutDeliveryLimit()")));
+                    .anyMatch(each -> each.advice().contains("without a delivery limit")));
   }
 
   /** A quarter of the timeout is enough for 100 calls. */
@@ -335,6 +338,7 @@ class QuorumPrefetchTest {
         fixture
             .messaging
             .consumer(queue)
+            .assumeSingleConsumer()
             .orderedBy(message -> "one key")
             .start(
                 delivery -> {
@@ -366,7 +370,12 @@ class QuorumPrefetchTest {
       }
     }
 
-    fixture.messaging.consumer(queue).ordered().start(delivery -> handled.add(number(delivery)));
+    fixture
+        .messaging
+        .consumer(queue)
+        .assumeSingleConsumer()
+        .ordered()
+        .start(delivery -> handled.add(number(delivery)));
 
     awaitHandled(4);
     assertThat(handled).containsExactly(0, 1, 2, 3);
@@ -457,7 +466,7 @@ class QuorumPrefetchTest {
     awaitReady(queue, 400);
     List<Integer> before = read(fixture, queue, 400);
 
-    try (var consumer = fixture.messaging.consumer(queue).ordered().pull()) {
+    try (var consumer = fixture.messaging.consumer(queue).assumeSingleConsumer().ordered().pull()) {
       assertThat(ConsumerFixture.next(consumer)).isNotNull();
     }
 
@@ -502,7 +511,11 @@ class QuorumPrefetchTest {
       }
       try (RabbitMessaging instance = watch(ConsumerFixture.through(node, proxy).build())) {
         var consumer =
-            instance.consumer(queue).orderedBy(message -> text(message.payload())).pull();
+            instance
+                .consumer(queue)
+                .assumeSingleConsumer()
+                .orderedBy(message -> text(message.payload()))
+                .pull();
         List<Delivery<byte[]>> first = new ArrayList<>();
         while (first.size() < 40) {
           first.add(ConsumerFixture.next(consumer));

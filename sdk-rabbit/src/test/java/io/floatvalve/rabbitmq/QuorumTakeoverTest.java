@@ -40,7 +40,13 @@ class QuorumTakeoverTest {
   @ValueSource(booleans = {false, true})
   void close_doesNotWaitUntilArrivingMessagesFillThePrefetch(boolean batches) throws Exception {
     AtomicInteger handled = new AtomicInteger();
-    var builder = fixture.messaging.consumer(queue).orderedBy(message -> "one key").prefetch(2_000);
+    var builder =
+        fixture
+            .messaging
+            .consumer(queue)
+            .assumeSingleConsumer()
+            .orderedBy(message -> "one key")
+            .prefetch(2_000);
     MessageConsumer active =
         batches
             ? builder.startBatch(100, Duration.ofMillis(10), all -> handled.addAndGet(all.size()))
@@ -70,7 +76,12 @@ class QuorumTakeoverTest {
     AtomicInteger handled = new AtomicInteger();
     try (var active = new PlainQuorumConsumer(fixture.node, queue)) {
       active.subscribe("active", 200, 0).await(200);
-      fixture.messaging.consumer(queue).ordered().start(delivery -> handled.incrementAndGet());
+      fixture
+          .messaging
+          .consumer(queue)
+          .assumeSingleConsumer()
+          .ordered()
+          .start(delivery -> handled.incrementAndGet());
       // In its first 5 seconds, every consumer expects redeliveries.
       eventually()
           .during(Duration.ofSeconds(6))

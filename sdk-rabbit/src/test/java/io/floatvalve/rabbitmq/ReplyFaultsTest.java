@@ -210,11 +210,15 @@ class ReplyFaultsTest extends TopologyFixture {
   void refusedReplies_keepTheOrderOfTheirRequests() {
     declareSmallReplyQueue();
     List<String> asked = ask(4, replies);
-    echo(requests().concurrency(1).ordered());
+    echo(requests().concurrency(1).assumeSingleConsumer().ordered());
     eventually().until(() -> Readings.count(messaging, "publisher.messages", "nacked") > 1);
 
     List<String> received = new CopyOnWriteArrayList<>();
-    messaging.consumer(replies, Codec.text()).ordered().start(each -> received.add(each.value()));
+    messaging
+        .consumer(replies, Codec.text())
+        .assumeSingleConsumer()
+        .ordered()
+        .start(each -> received.add(each.value()));
 
     eventually().untilAsserted(() -> assertThat(received).isEqualTo(asked));
     assertThat(calls).hasValue(4);

@@ -171,7 +171,11 @@ class ResubscriptionTest {
     eventually().until(() -> System.currentTimeMillis() / 1_000 > second);
     try (FaultProxy proxy = fixture.node.openProxy();
         ConsumerFixture cut = new ConsumerFixture(fixture.node, through(fixture.node, proxy))) {
-      cut.messaging.consumer(queue).ordered().start(d -> handled.add(number(d)));
+      cut.messaging
+          .consumer(queue)
+          .assumeSingleConsumer()
+          .ordered()
+          .start(d -> handled.add(number(d)));
       eventually().until(() -> cut.reported(Event.Type.CONNECTED, "is subscribed"));
 
       proxy.refuse().cut(FaultProxy.Cut.RESET);

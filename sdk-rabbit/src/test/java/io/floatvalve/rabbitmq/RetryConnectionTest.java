@@ -89,6 +89,7 @@ class RetryConnectionTest {
     fixture
         .messaging
         .consumer(queue)
+        .assumeSingleConsumer()
         .ordered()
         .deadLetter(dead)
         .start(each -> each.deadLetter("planned"));
@@ -187,6 +188,25 @@ class RetryConnectionTest {
     fixture.publish(queue, 0, 20);
 
     awaitReady(dead, 20);
+  }
+
+  @Test
+  void connectionLimit_isAlsoNoticedBehindAnAddressThatIsDown() throws Exception {
+    fixture.messaging.close(); // it has a connection of the same user
+    node.callErlang(USERS, "set_user_limits", user, "{\"max-connections\": 1}", "test");
+    try (FaultProxy down = node.openProxy().refuse();
+        RabbitMessaging instance =
+            RabbitMessaging.builder()
+                .uri(node.uri().replace(":" + node.port(), ":" + down.port()), node.uri())
+                .credentials(user, () -> password)
+                .build()) {
+      String dead = fixture.queue("classic");
+      instance.consumer(queue).deadLetter(dead).start(each -> each.deadLetter("bad"));
+
+      fixture.publish(queue, 0, 20);
+
+      awaitReady(dead, 20);
+    }
   }
 
   /** The headers that the broker adds later could otherwise close each reader's connection. */

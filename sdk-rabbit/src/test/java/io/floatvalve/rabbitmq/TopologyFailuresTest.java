@@ -265,7 +265,9 @@ class TopologyFailuresTest {
         .until(() -> count(messaging, "consumer.messages", "retried") >= 30);
     earlier.close();
 
-    (ordered ? consumer().orderedBy(m -> "key") : consumer().declareRetryQueues(false))
+    (ordered
+            ? consumer().assumeSingleConsumer().orderedBy(m -> "key")
+            : consumer().declareRetryQueues(false))
         .start(d -> handled.add(d.attempt() > 1 ? d.value() : "first attempt"));
 
     eventually().atMost(TIMEOUT).untilAsserted(() -> assertThat(handled).hasSize(30));

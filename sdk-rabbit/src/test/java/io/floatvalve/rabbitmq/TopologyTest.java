@@ -10,6 +10,7 @@ import io.floatvalve.MessagingException;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.NullArguments;
 import io.floatvalve.testkit.RabbitNode;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -145,6 +146,68 @@ class TopologyTest extends TopologyFixture {
 
     assertNotFound(c -> c.queueDeclarePassive(queue));
     assertNotFound(c -> c.queueDeclarePassive(queue + ".retry"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"close", "deleteQueue", "unbind"})
+  void autoDeleteExchange_isNotRestored_afterItsLastBinding(String how) throws Exception {
+    String outer = newName("outer");
+    messaging.declare(RabbitExchange.of(outer, "fanout").autoDelete());
+    messaging.declare(RabbitExchange.of(exchange, "fanout").autoDelete());
+    messaging.bindExchange(exchange, outer, "");
+    messaging.declare(RabbitQueue.exclusive(queue).bind(exchange, ""));
+    messaging.exchangePublisher(exchange, "", Codec.text()).open().close();
+
+    switch (how) {
+      case "close" -> closeConsumerOf(queue);
+      case "deleteQueue" -> messaging.deleteQueue(queue);
+      default -> messaging.unbind(queue, exchange, "");
+    }
+    eventually().untilAsserted(() -> assertNotFound(c -> c.exchangeDeclarePassive(outer)));
+    reconnect();
+
+    assertNotFound(c -> c.exchangeDeclarePassive(exchange));
+    assertNotFound(c -> c.exchangeDeclarePassive(outer));
+    assertThat(messaging.health().findings()).isEmpty();
+  }
+
+  /** Closes a consumer that has received a message. */
+  private void closeConsumerOf(String name) throws InterruptedException {
+    try (var publisher = messaging.publisher(name, Codec.text()).open();
+        var consumer = messaging.consumer(name).pull()) {
+      publisher.publish("first");
+      ConsumerFixture.next(consumer).ack();
+    }
+  }
+
+  @Test
+  void autoDeleteExchange_isRemembered_whileItHasAPublisher() throws Exception {
+    messaging.declare(RabbitExchange.of(exchange, "fanout").autoDelete());
+    var publisher = messaging.exchangePublisher(exchange, "", Codec.text()).open();
+    messaging.declare(RabbitQueue.classic(queue).bind(exchange, ""));
+    messaging.unbind(queue, exchange, "");
+
+    messaging.bind(queue, exchange, "");
+    publisher.publish("kept");
+
+    assertThat(broker.stored(queue)).containsExactly("kept");
+  }
+
+  @Test
+  void autoDeleteQueue_isRemembered_whileAnotherConsumerIsOpenOrPaused() throws Exception {
+    messaging.declareExchange(exchange, "direct");
+    messaging.declare(RabbitQueue.classic(queue).autoDelete().bind(exchange, "new"));
+    List<String> handled = new CopyOnWriteArrayList<>();
+    var staying = messaging.consumer(queue, Codec.text()).start(d -> handled.add(d.value()));
+    awaitRouted("new", handled);
+    staying.pause(Duration.ZERO);
+
+    messaging.consumer(queue).pull().close();
+    loseQueueAndExchange();
+    handled.clear();
+    staying.resume();
+
+    awaitRouted("new", handled);
   }
 
   @Test

@@ -9,12 +9,14 @@ import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.Health;
 import io.floatvalve.Messaging;
+import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.rabbitmq.RabbitQueue;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
+import io.floatvalve.testkit.SingleConsumer;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -73,7 +75,8 @@ final class StoppedContextTest {
   }
 
   private void assertContextsTakeTurns(String uri, boolean ordered) {
-    UnaryOperator<ConsumerBuilder<String>> settings = each -> ordered ? each.ordered() : each;
+    UnaryOperator<ConsumerBuilder<String>> settings =
+        each -> ordered ? SingleConsumer.assume(each).ordered() : each;
     Service first = new Service(uri).consume(settings);
     first.assertHandlesItsOwn("a");
 
@@ -147,6 +150,38 @@ final class StoppedContextTest {
     eventually().atMost(Duration.ofSeconds(30)).until(() -> messaging.readyMessages(queue) == 2);
     service.context.start();
     assertThat(pull.poll(ofMinutes(1)).value()).isIn("b", "c");
+  }
+
+  record PriceListener(List<String> handled) {
+    @FloatvalveListener(value = "${queue}", name = "prices")
+    void handle(String price) {
+      handled.add(price);
+    }
+  }
+
+  @Test
+  @NeedsRabbit
+  void startedListener_consumesItsAutoDeleteQueueAgain() {
+    List<String> handled = new CopyOnWriteArrayList<>();
+    try (var context = new AnnotationConfigApplicationContext()) {
+      TestPropertyValues.of("floatvalve.uri=" + RabbitNode.shared().uri(), "queue=" + queue)
+          .applyTo(context);
+      context.registerBean(RabbitQueue.class, () -> RabbitQueue.classic(queue).autoDelete());
+      context.registerBean(PriceListener.class, () -> new PriceListener(handled));
+      context.register(FloatvalveAutoConfiguration.class);
+      context.refresh();
+      var publisher = context.getBean(Messaging.class).publisher(queue, Codec.text()).open();
+      publisher.publish("before");
+      eventually().until(() -> handled.contains("before"));
+      FloatvalveListeners listeners = context.getBean(FloatvalveListeners.class);
+
+      listeners.stop("prices");
+      eventually().until(() -> publisher.publishAsync("lost").join().kind() == Kind.RETURNED);
+      listeners.start("prices");
+
+      publisher.publish("after");
+      eventually().until(() -> handled.contains("after"));
+    }
   }
 
   @Test

@@ -314,7 +314,7 @@ abstract class RabbitContract {
   }
 
   @Test
-  void temporaryQueue_endsAndReturnsWithItsConsumer() throws Exception {
+  void temporaryQueue_endsWithItsConsumer_untilItIsDeclaredAgain() throws Exception {
     messaging.declareExchange(exchange, "fanout");
     RabbitQueue temporary = RabbitQueue.temporary("prices").bind(exchange, "");
     messaging.declare(temporary);
@@ -323,10 +323,93 @@ abstract class RabbitContract {
 
     waitUntil(() -> publish(exchange, "lost") == Kind.RETURNED);
 
+    assertRefused(() -> messaging.consumer(temporary.name()).pull(), "NOT_FOUND");
+    messaging.declare(temporary);
     var consumer = messaging.consumer(temporary.name()).pull();
     publish(exchange, "second");
     assertThat(Objects.requireNonNull(consumer.poll(LIMIT)).message().routingKey())
         .isEqualTo("second");
+  }
+
+  @Test
+  void forwardedMessage_getsThePublishersKey_unlessThatIsEmpty_orTheApplicationSetsOne()
+      throws Exception {
+    messaging.declareExchange(exchange, "direct");
+    messaging.bind(queue, exchange, "new");
+    messaging.bind(other, exchange, "checked");
+    publish(exchange, "new");
+    Message received = receive(queue);
+    var checked = messaging.exchangePublisher(exchange, "checked", Codec.bytes()).open();
+
+    checked.publish(received);
+    assertThat(receive(other).routingKey()).isEqualTo("checked");
+    checked.publish(received.toBuilder().header("checked", true).persistent(true).build());
+    assertThat(receive(other).headers()).containsEntry("checked", true);
+
+    checked.publish(received.toBuilder().routingKey(received.routingKey()).build());
+    assertThat(receive(queue).routingKey()).isEqualTo("new");
+    messaging.exchangePublisher(exchange, "", Codec.bytes()).open().publish(received);
+    assertThat(receive(queue).routingKey()).isEqualTo("new");
+  }
+
+  @Test
+  void forwardedMessage_isPersistent_unlessTheApplicationSaysOtherwise() throws Exception {
+    publish("", queue, message -> message.persistent(false));
+    Message received = receive(queue);
+    assertThat(received.persistent()).isFalse();
+    var publisher = messaging.publisher(other).open();
+
+    publisher.publish(received.toBuilder().persistent(false).build());
+    assertThat(receive(other).persistent()).isFalse();
+    publisher.publish(received);
+    assertThat(receive(other).persistent()).isTrue();
+    publisher.publish(received.toBuilder().routingKey(null).header("checked", true).build());
+    assertThat(receive(other).persistent()).isTrue();
+  }
+
+  @Test
+  void deadLetterOfATransientMessage_isPersistent() throws Exception {
+    messaging.consumer(queue).deadLetter(other).start(each -> each.deadLetter("bad"));
+
+    publish("", queue, message -> message.persistent(false));
+
+    assertThat(receive(other).persistent()).isTrue();
+  }
+
+  @Test
+  void orderedConsumer_doesNotStart_onAQueueThatASecondInstanceWouldShare() {
+    String quorum = queue + ".quorum";
+    messaging.declare(quorum);
+
+    for (String name : List.of(queue, quorum)) {
+      assertRefused(() -> messaging.consumer(name).ordered().pull(), "singleActiveConsumer()");
+      assertRefused(
+          () -> messaging.consumer(name).orderedBy(Message::key).start(each -> {}),
+          "assumeSingleConsumer()");
+    }
+  }
+
+  @Test
+  void orderedConsumer_starts_ifItIsTheOnlyActiveOne() throws Exception {
+    String single = queue + ".single";
+    RabbitQueue temporary = RabbitQueue.temporary("prices");
+    messaging.declare(RabbitQueue.quorum(single).singleActiveConsumer());
+    messaging.declare(temporary);
+    var consumers =
+        Map.of(
+            single,
+            messaging.consumer(single),
+            temporary.name(),
+            messaging.consumer(temporary.name()),
+            queue,
+            messaging.consumer(queue).exclusive(),
+            other,
+            messaging.consumer(other).assumeSingleConsumer());
+
+    for (var each : consumers.entrySet()) {
+      publish("", each.getKey());
+      assertThat(each.getValue().ordered().pull().poll(LIMIT)).isNotNull();
+    }
   }
 
   @Test

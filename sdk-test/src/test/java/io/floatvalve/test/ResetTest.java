@@ -8,6 +8,7 @@ import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
+import io.floatvalve.testkit.SingleConsumer;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
@@ -70,7 +71,7 @@ final class ResetTest {
   @ValueSource(booleans = {false, true})
   void retriesAndDeadLetters_areDeleted_whereverTheyAre(boolean ordered) {
     if (ordered) {
-      consumer.ordered();
+      SingleConsumer.assume(consumer).ordered();
     }
     start();
     for (int round = 0; round < 20; round++) {

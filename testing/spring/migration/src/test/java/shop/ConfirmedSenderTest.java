@@ -124,6 +124,7 @@ final class ConfirmedSenderTest extends SwitchFixture {
             "queue=" + queue,
             "floatvalve.uri=" + broker.uri(),
             property("ordered=true"),
+            property("assume-single-consumer=true"),
             property("retry-delays=10ms"))
         .withBean(Moved.class, () -> new Moved(forward))
         .start();

@@ -11,6 +11,7 @@ import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +65,61 @@ final class SwitchedLoginTest extends SwitchFixture {
     proxy.cut(FaultProxy.Cut.RESET);
     assertWorks(service);
     assertThat(service.floatvalveConsumes(queue)).isEqualTo(switched);
+  }
+
+  @Test
+  void autoDeleteQueueThatTheUserMayNotConfigure_losesNothing_whenTheConcurrencyChanges()
+      throws Exception {
+    String temporary = queue + ".temporary";
+    client.channel.queueDeclare(temporary, true, false, true, Map.of());
+    client.send(temporary, numbers(1_000));
+    addUser("secret", "^$");
+    var container =
+        service(true)
+            .with("spring.rabbitmq.username=" + queue, "spring.rabbitmq.password=secret")
+            .start(
+                queue,
+                body -> {
+                  Thread.sleep(calls.size() < 500 ? 2 : 0);
+                  calls.add(body);
+                })
+            .container();
+    container.addQueueNames(temporary);
+    awaitCalls(20);
+
+    for (int concurrency = 2; concurrency <= 4; concurrency++) {
+      container.setConcurrentConsumers(concurrency);
+    }
+
+    eventually().untilAsserted(() -> assertThat(Set.copyOf(calls).size()).isEqualTo(1_000));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'[.]quorum$',.*", ".*,^$"})
+  void listenerThatMayNotUseADeadLetterQueue_requeuesAsSpringDoes(String configure, String write)
+      throws Exception {
+    String user = queue;
+    addUser("secret", configure);
+    broker.callErlang(USERS, "set_permissions", user, "/", configure, write, ".*", "test");
+    queue =
+        client.declare(user + ".quorum", Map.of("x-queue-type", "quorum", "x-delivery-limit", 20));
+    client.send(queue, List.of("a"));
+
+    var service =
+        service(true)
+            .with("spring.rabbitmq.username=" + user, "spring.rabbitmq.password=secret")
+            .with(property("retry-delays=1h"))
+            .start(
+                queue,
+                body -> {
+                  calls.add(body);
+                  if (calls.size() < 3) {
+                    throw new IllegalStateException("planned failure of the listener");
+                  }
+                });
+
+    awaitCalls(3);
+    assertThat(service.floatvalveConsumes(queue)).isTrue();
   }
 
   @Test

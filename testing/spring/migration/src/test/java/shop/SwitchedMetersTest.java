@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static shop.ListenerService.SIMPLE;
 import static shop.PlainClient.numbers;
 
+import io.floatvalve.Codec;
+import io.floatvalve.Messaging;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
@@ -49,6 +51,20 @@ final class SwitchedMetersTest extends SwitchFixture {
 
     awaitCounts(service, 25, 20, 5);
     assertThat(service.floatvalveConsumes(queue)).isEqualTo(switched);
+  }
+
+  @Test
+  void confirmedMeter_countsEachMessageOfAPublisher() {
+    var service = service(true).withActuatorsMeters().start(queue, calls::add);
+    MeterRegistry meters = service.context.getBean(MeterRegistry.class);
+
+    try (var publisher =
+        service.context.getBean(Messaging.class).publisher(queue, Codec.text()).open()) {
+      publisher.publishAll(numbers(3_000));
+    }
+
+    var confirmed = meters.get("rabbitmq.acknowledged_published").counter();
+    eventually().untilAsserted(() -> assertThat(confirmed.count()).isEqualTo(3_000));
   }
 
   @Test

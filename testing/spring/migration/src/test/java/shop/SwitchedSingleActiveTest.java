@@ -60,6 +60,21 @@ final class SwitchedSingleActiveTest extends SwitchFixture {
     assertOrder();
   }
 
+  @ParameterizedTest
+  @CsvSource({"floatvalve.consumers.%s.ordered-by-key", "floatvalve.defaults.consumer.ordered"})
+  void orderThatWasAskedFor_needsASingleActiveConsumer_orTheAssumption(String order)
+      throws Exception {
+    String asked = order.formatted(queue) + "=true";
+    client.send(queue, numbers(200));
+
+    assertThatThrownBy(() -> start(service(true).with(asked)))
+        .hasStackTraceContaining("assume-single-consumer=true");
+    assertThat(calls).isEmpty();
+
+    start(service(true).with(asked, "floatvalve.defaults.consumer.assume-single-consumer=true"));
+    assertOrder();
+  }
+
   @Test
   void listenerThatTheQueueMakesOrdered_needsMaxOutage() throws Exception {
     fillQueue("quorum");

@@ -93,6 +93,17 @@ public final class RefreshingCache<K, V> {
         : Optional.of(new Cached<>(last.value(), age));
   }
 
+  /** Returns whether a request for this key is waiting for its answer. */
+  public boolean isRequesting(K key) {
+    Entry<V> entry = entries.get(key);
+    if (entry == null) {
+      return false;
+    }
+    synchronized (entry) {
+      return entry.requesting;
+    }
+  }
+
   private boolean isAbandoned(Entry<V> entry) {
     synchronized (entry) {
       return entry.requested

@@ -28,7 +28,7 @@ final class CommonFindings {
         switch (kind) {
               case UNREACHABLE -> "not connected to the broker: ";
               case UNAVAILABLE -> "a part of the broker is unavailable: ";
-              case INVALID -> "cannot open the connection or channel: ";
+              case INVALID, UNSAFE -> "cannot open the connection or channel: ";
               default -> "the broker refuses the connection or channel: ";
             }
             + (lastLoss.isEmpty() ? "connecting" : lastLoss),
@@ -43,7 +43,7 @@ final class CommonFindings {
               "close the other consumer if it is exclusive, or use the properties that the queue or"
                   + " topic has; Floatvalve keeps trying";
           case UNAVAILABLE -> "start the node that is down; Floatvalve keeps trying";
-          case INVALID -> "correct the settings, then restart the application";
+          case INVALID, UNSAFE -> "correct the settings, then restart the application";
           case UNREACHABLE, CLOSED ->
               "check the error above, the address and the network; Floatvalve keeps trying to"
                   + " connect";

@@ -21,6 +21,8 @@ public final class BrokerException extends MessagingException {
     CONFLICT,
     /** The settings can never work with this broker. */
     INVALID,
+    /** The settings would work, but the queue cannot keep what they promise. */
+    UNSAFE,
     /** The publisher, consumer or connection was already closed. */
     CLOSED
   }

@@ -34,4 +34,7 @@ public interface ReceiveSession {
    * for at most {@code timeout}.
    */
   default void close(Duration timeout) {}
+
+  /** Called after the last {@link #close}, unless an equal consumer may follow. Does not wait. */
+  default void release() {}
 }

@@ -80,6 +80,25 @@ final class WritePermissions {
     }
   }
 
+  /** Waits for the broker. Returns true if it cannot say, because a later check follows. */
+  boolean mayAddDeadLetters() {
+    try {
+      if (probe.mayWrite(DEFAULT_EXCHANGE, queue)) {
+        return true;
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("checking the permissions for {} failed", queue, e);
+      return true;
+    }
+    LOG.warn(
+        "The listener of '{}' gets no dead-letter queue, because the user may not write to exchange"
+            + " '{}'. The broker can therefore delete a message that keeps failing. Grant that"
+            + " permission, or give the queue a dead-letter exchange",
+        queue,
+        DEFAULT_EXCHANGE);
+    return false;
+  }
+
   /** Checks the missing permissions again, in the background. */
   synchronized void refresh() {
     if (!missing.isEmpty() && System.nanoTime() - checkedNanos > RECHECK_NANOS) {

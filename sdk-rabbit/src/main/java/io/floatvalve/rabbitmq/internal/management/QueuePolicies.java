@@ -50,6 +50,11 @@ public final class QueuePolicies {
     return queues.of(queue).filter(last -> last.value().at(POLICY).exists()).isPresent();
   }
 
+  /** Returns whether a request for the policy of a queue has neither succeeded nor failed yet. */
+  public boolean isBeingRead(String queue) {
+    return queues.isRequesting(queue);
+  }
+
   /** Requests the policy of a queue, unless the last answer is recent. Does not wait. */
   public void refresh(String queue) {
     var unused = queues.of(queue);

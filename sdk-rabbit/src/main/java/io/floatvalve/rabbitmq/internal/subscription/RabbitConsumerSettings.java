@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param queue the declaration of the queue; null if this application has not declared it
  * @param priority consumers with a higher priority receive messages first
  * @param exclusive whether this must be the only consumer of the queue
+ * @param assumesSingleConsumer whether the application itself keeps a second consumer away
  * @param streamOffset where to begin in a stream; null if it is not set
  * @param acknowledgementDelay how long an acknowledgement may wait to be sent together with others
  * @param retryQueues whether failed messages wait in a retry queue, instead of in memory
@@ -21,6 +22,7 @@ public record RabbitConsumerSettings(
     @Nullable QueueDeclaration queue,
     int priority,
     boolean exclusive,
+    boolean assumesSingleConsumer,
     @Nullable StreamOffset streamOffset,
     Duration acknowledgementDelay,
     boolean retryQueues,
@@ -30,7 +32,7 @@ public record RabbitConsumerSettings(
 
   public static RabbitConsumerSettings defaults() {
     return new RabbitConsumerSettings(
-        null, 0, false, null, ACKNOWLEDGEMENT_DELAY, true, null, false);
+        null, 0, false, false, null, ACKNOWLEDGEMENT_DELAY, true, null, false);
   }
 
   public String retryQueueOf(String source) {

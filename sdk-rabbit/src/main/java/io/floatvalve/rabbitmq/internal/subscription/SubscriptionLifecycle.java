@@ -14,6 +14,7 @@ import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +49,7 @@ public final class SubscriptionLifecycle {
   private final ReceiveNotifier notifier;
   private final Runnable discardWaiting;
   private final ConsumerCanceller canceller;
-  private volatile boolean accepted;
+  private final CompletableFuture<Boolean> accepted = new CompletableFuture<>(); // false if closed
   private volatile @Nullable ChannelLoss loss; // null unless the channel was lost
 
   // The lock of the subscription guards these fields.
@@ -86,7 +87,12 @@ public final class SubscriptionLifecycle {
   }
 
   void acceptedByBroker() {
-    accepted = true;
+    accepted.complete(true);
+  }
+
+  /** Completes when the broker has accepted a consumer, or the channel has ended. */
+  public CompletableFuture<?> subscribed() {
+    return accepted;
   }
 
   public boolean wasLostBy(ChannelLoss.Cause cause) {
@@ -101,7 +107,7 @@ public final class SubscriptionLifecycle {
 
   /** Returns whether the broker had accepted a consumer on this channel before it was lost. */
   public boolean wasLostWhileConsuming() {
-    return accepted && loss != null;
+    return accepted.getNow(false) && loss != null;
   }
 
   /** Returns an unacknowledged message that is near the limit, or null. */
@@ -321,6 +327,7 @@ public final class SubscriptionLifecycle {
       }
       parts.lock().notifyAll();
     }
+    accepted.complete(false);
     timer.remove(parts.acks());
     connection.removeListener(notifier);
     onClosed.forEach(Runnable::run); // the list does not change any more

@@ -10,6 +10,7 @@ import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.rabbitmq.RabbitConsumerBuilder;
 import io.floatvalve.testkit.Readings;
+import io.floatvalve.testkit.SingleConsumer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -77,9 +78,9 @@ final class Application implements AutoCloseable {
     }
     return switch (flowCase.handler()) {
       case PULL -> builder;
-      case ORDERED -> builder.ordered();
+      case ORDERED -> SingleConsumer.assume(builder).ordered();
       case ORDERED_BY, KEYED_BATCH ->
-          builder.concurrency(workload.handlers()).orderedBy(Message::key);
+          SingleConsumer.assume(builder).concurrency(workload.handlers()).orderedBy(Message::key);
       case PLAIN, BATCH, NON_BLOCKING -> builder.concurrency(workload.handlers());
     };
   }

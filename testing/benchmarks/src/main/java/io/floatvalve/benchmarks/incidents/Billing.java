@@ -8,6 +8,7 @@ import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
+import io.floatvalve.testkit.SingleConsumer;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.file.Path;
@@ -44,12 +45,12 @@ record Billing(Scenario scenario, Shape shape, int instance) {
     ConsumerBuilder<byte[]> builder =
         messaging.consumer(queue).name("billing").subscription(Broker.SUBSCRIPTION);
     if (scenario == Scenario.ORDERED_OUTAGE) {
-      builder.ordered();
+      SingleConsumer.assume(builder).ordered();
     } else {
       builder.concurrency(4);
     }
     if (scenario.hasKeys()) {
-      builder.orderedBy(Message::key);
+      SingleConsumer.assume(builder).orderedBy(Message::key);
     }
     if (scenario.backsOff()) {
       builder.backOffOn(ConnectException.class);

@@ -8,6 +8,7 @@ import io.floatvalve.faults.run.Scenario;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
+import io.floatvalve.testkit.SingleConsumer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -116,9 +117,7 @@ public final class GrowingPrefetchScenario extends Scenario {
   }
 
   private void start(RabbitMessaging instance, RabbitBacklog backlog, int priority) {
-    instance
-        .consumer(backlog.queue)
-        .consumerPriority(priority)
+    SingleConsumer.assume(instance.consumer(backlog.queue).consumerPriority(priority))
         .orderedBy(message -> keyOf(Messages.number(message.payload())))
         .retryDelays(Duration.ofMillis(500))
         .start(

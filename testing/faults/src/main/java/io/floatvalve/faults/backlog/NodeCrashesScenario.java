@@ -10,6 +10,7 @@ import io.floatvalve.faults.run.LoggedWarnings;
 import io.floatvalve.faults.run.Scenario;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.RabbitNode;
+import io.floatvalve.testkit.SingleConsumer;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -117,8 +118,7 @@ public final class NodeCrashesScenario extends Scenario {
 
   private static void startOrdered(
       Messaging messaging, String queue, CountDownLatch crash, Consumer<Delivery<byte[]>> handled) {
-    messaging
-        .consumer(queue)
+    SingleConsumer.assume(messaging.consumer(queue))
         .orderedBy(message -> keyOf(Messages.number(message.payload())))
         .start(
             delivery -> {

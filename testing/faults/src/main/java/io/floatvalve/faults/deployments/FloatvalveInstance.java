@@ -6,6 +6,7 @@ import io.floatvalve.Messaging;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.faults.broker.Broker;
 import io.floatvalve.faults.ledger.Messages;
+import io.floatvalve.testkit.SingleConsumer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,9 +53,10 @@ final class FloatvalveInstance implements Instance {
             .retryDelays(Deployment.RETRY_DELAY);
     return switch (deployment.order()) {
       case NONE -> builder;
-      case ALL -> builder.ordered();
+      case ALL -> SingleConsumer.assume(builder).ordered();
       case BY_KEY ->
-          builder.orderedBy(message -> deployment.keyOf(Messages.number(message.payload())));
+          SingleConsumer.assume(builder)
+              .orderedBy(message -> deployment.keyOf(Messages.number(message.payload())));
     };
   }
 

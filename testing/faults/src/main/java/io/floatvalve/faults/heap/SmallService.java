@@ -11,6 +11,7 @@ import io.floatvalve.faults.broker.Broker;
 import io.floatvalve.faults.ledger.Messages;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.testkit.SingleConsumer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -80,7 +81,7 @@ final class SmallService {
       messaging.pause(Duration.ZERO);
       for (int i = 0; i < CONSUMERS; i++) {
         var builder = messaging.consumer(name + "-in-" + i).subscription(Broker.SUBSCRIPTION);
-        start(i, i < unordered ? builder : builder.orderedBy(Message::key));
+        start(i, i < unordered ? builder : SingleConsumer.assume(builder).orderedBy(Message::key));
       }
       for (int i = 0; i < PUBLISHERS; i++) {
         Publisher<byte[]> publisher = messaging.publisher(name + "-out-" + i).open();

@@ -5,6 +5,7 @@ import io.floatvalve.Delivery;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.faults.ledger.Messages;
+import io.floatvalve.testkit.SingleConsumer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -26,9 +27,9 @@ public enum ConsumerKind {
       ExecutorService threads) {
     return switch (this) {
       case PLAIN -> builder.start(handler::accept);
-      case ORDERED -> builder.ordered().start(handler::accept);
+      case ORDERED -> SingleConsumer.assume(builder).ordered().start(handler::accept);
       case ORDERED_BY ->
-          builder
+          SingleConsumer.assume(builder)
               .orderedBy(message -> "key " + Messages.number(message.payload()) % 7)
               .start(handler::accept);
       case BATCH -> builder.startBatch(8, Duration.ofMillis(100), batch -> batch.forEach(handler));

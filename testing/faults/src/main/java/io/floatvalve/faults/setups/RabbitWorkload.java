@@ -11,6 +11,7 @@ import io.floatvalve.PullConsumer;
 import io.floatvalve.faults.ledger.Ledger;
 import io.floatvalve.faults.ledger.Messages;
 import io.floatvalve.faults.run.Draw;
+import io.floatvalve.testkit.SingleConsumer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -153,9 +154,10 @@ final class RabbitWorkload {
     }
     return switch (kind) {
       case PLAIN -> builder.start(each -> handle(List.of(each), busy));
-      case ORDERED -> builder.ordered().start(each -> handle(List.of(each), busy));
+      case ORDERED ->
+          SingleConsumer.assume(builder).ordered().start(each -> handle(List.of(each), busy));
       case ORDERED_BY ->
-          builder
+          SingleConsumer.assume(builder)
               .orderedBy(each -> "key " + Messages.number(each.payload()) % keys())
               .start(each -> handle(List.of(each), busy));
       case BATCH -> builder.startBatch(8, Duration.ofMillis(100), batch -> handle(batch, busy));

@@ -15,6 +15,7 @@ import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
+import io.floatvalve.testkit.SingleConsumer;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.UUID;
@@ -82,7 +83,7 @@ final class DecodedValueTest {
       case HANDLER -> consumer.start(fail::accept);
       case BATCH -> consumer.startBatch(2, Duration.ofMillis(1), all -> all.forEach(fail));
       case ORDERED ->
-          consumer
+          SingleConsumer.assume(consumer)
               .orderedBy(Message::key)
               .deadLetter(queue + "-dead")
               .maxAttempts(1)

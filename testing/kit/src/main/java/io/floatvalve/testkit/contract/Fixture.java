@@ -18,6 +18,7 @@ import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.testkit.FailureReport;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.Readings;
+import io.floatvalve.testkit.SingleConsumer;
 import io.floatvalve.testkit.contract.BrokerUnderTest.DeadLetter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -90,8 +91,7 @@ final class Fixture {
   }
 
   <T> ConsumerBuilder<T> consumer(Codec<T> codec) throws Exception {
-    return messaging()
-        .consumer(destination, codec)
+    return SingleConsumer.assume(messaging().consumer(destination, codec))
         .subscription(BrokerUnderTest.SUBSCRIPTION)
         .deadLetter(deadLetterDestination());
   }

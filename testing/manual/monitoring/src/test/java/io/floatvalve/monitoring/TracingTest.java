@@ -143,7 +143,7 @@ final class TracingTest {
   @NeedsRabbit
   void failureWithoutASpan_isLoggedWithTheTraceOfItsHeader(RabbitNode node) {
     try (var messaging = rabbit(node)) {
-      messaging.declare(RabbitQueue.classic(name));
+      messaging.declare(RabbitQueue.classic(name).singleActiveConsumer());
       messaging
           .consumer(name)
           .maxAttempts(1)

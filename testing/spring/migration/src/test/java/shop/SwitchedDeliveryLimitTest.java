@@ -1,0 +1,108 @@
+package shop;
+
+import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static shop.ListenerService.SIMPLE;
+import static shop.PlainClient.numbers;
+
+import io.floatvalve.testkit.AdminServer;
+import io.floatvalve.testkit.NeedsRabbit;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A listener gets {@code QUEUE.dead} if its queue would delete a message that keeps failing. */
+@NeedsRabbit
+final class SwitchedDeliveryLimitTest extends SwitchFixture {
+  private final AtomicInteger failures = new AtomicInteger();
+
+  /** RabbitMQ 3 has no default limit, so the queue gets that of RabbitMQ 4 as an argument. */
+  private void useQuorumQueue(Map<String, Object> more) throws Exception {
+    Map<String, Object> arguments = new HashMap<>(Map.of("x-queue-type", "quorum"));
+    if (!broker.isAtLeast("4.0")) {
+      arguments.put("x-delivery-limit", 20);
+    }
+    arguments.putAll(more);
+    queue = client.declare(queue + ".quorum", arguments);
+  }
+
+  private void failUntil(int count, String body) throws ConnectException {
+    if (failures.incrementAndGet() <= count) {
+      throw new ConnectException("planned failure of the listener");
+    }
+    calls.add(body);
+  }
+
+  private boolean hasDeadLetterQueue() throws Exception {
+    var probe = client.channel.getConnection().createChannel();
+    try {
+      probe.queueDeclarePassive(queue + ".dead");
+      return true;
+    } catch (IOException e) {
+      return false;
+    } finally {
+      probe.abort();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 4})
+  void messageThatKeepsFailing_isKept(int concurrency) throws Exception {
+    useQuorumQueue(Map.of());
+    client.send(queue, numbers(10));
+
+    service(true)
+        .with(SIMPLE + "concurrency=" + concurrency, property("retry-delays=1ms"))
+        .start(queue, body -> failUntil(Integer.MAX_VALUE, body));
+
+    assertThat(client.take(queue + ".dead", 10)).containsExactlyInAnyOrderElementsOf(numbers(10));
+    assertThat(failures).hasValue(50);
+  }
+
+  @Test
+  void outageFailures_stillUseNoAttempts_andNeedNoMaxOutage() throws Exception {
+    useQuorumQueue(Map.of());
+    client.send(queue, List.of("a"));
+
+    service(true)
+        .with(property("outages=network"), "floatvalve.defaults.consumer.max-attempts=1")
+        .start(queue, body -> failUntil(2, body));
+
+    awaitCalls(1);
+    assertThat(client.count(queue + ".dead")).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "high limit", "exchange", "policy", "property"})
+  void listenerThatLosesNothing_getsNoFurtherQueue(String kind) throws Exception {
+    var service = service(true);
+    switch (kind) {
+      case "high limit" -> useQuorumQueue(Map.of("x-delivery-limit", 1_000_000));
+      case "exchange" -> queue = client.newQueue("quorum");
+      case "policy" -> {
+        useQuorumQueue(Map.of());
+        AdminServer admin = closeLater(AdminServer.start());
+        admin.answer(200, "{\"effective_policy_definition\": {\"dead-letter-exchange\": \"x\"}}");
+        service.with("floatvalve.admin-uri=" + admin.url());
+      }
+      case "property" -> {
+        useQuorumQueue(Map.of());
+        service.with(property("dead-letter=" + client.newQueue("classic")));
+      }
+      default -> {}
+    }
+
+    service.start(queue, calls::add);
+
+    client.send(queue, List.of("a"));
+    eventually().until(() -> calls.contains("a"));
+    assertThat(service.floatvalveConsumes(queue)).isTrue();
+    assertThat(hasDeadLetterQueue()).isFalse();
+  }
+}
