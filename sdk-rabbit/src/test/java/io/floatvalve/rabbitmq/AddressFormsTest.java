@@ -29,26 +29,9 @@ final class AddressFormsTest {
           amqp://app:pw@a/v;AMQP://app:pw@b/v | a:5672, b:5672 | pw | v
           amqp://a:5672,b:5672 | a:5672, b:5672 | guest | /
           amqps://app:p,w@a, [::1]:1/v,w | a:5671, [::1]:1 | p,w | v,w
-          amqp://a/team@prod | a:5672 | guest | team@prod
-          amqp://a:5672/team@prod | a:5672 | guest | team@prod
           amqp://app:pw@a/team%40prod | a:5672 | pw | team@prod
-          amqp://app:p@ss/w@a | a:5672 | p@ss/w | /
-          amqp://app:p@s.s/w@a | a:5672 | p@s.s/w | /
-          amqp://first.last:1234/w@a | a:5672 | 1234/w | /
-          amqp://app:pw@a:5672/me@b.example | a:5672 | pw | me@b.example
-          amqp://app:p/w@a | a:5672 | p/w | /
-          amqp://app:12/w@a | a:5672 | 12/w | /
-          amqp://app:1234/w@a.example | a.example:5672 | 1234/w | /
-          amqp://first.last:1/w@a | a:5672 | 1/w | /
-          amqp://app:p@ss/w@a:5672 | a:5672 | p@ss/w | /
-          amqp://app:p@ss/w@a/v | a:5672 | p@ss/w | v
-          amqp://app:p@ss/w@a.example | a.example:5672 | p@ss/w | /
+          amqp://app:p%2Fw@a/v | a:5672 | p/w | v
           amqp://app:p@ss@a/v | a:5672 | p@ss | v
-          amqp://app:p/w@a/v | a:5672 | p/w | v
-          amqp://app:p/w@a:5672 | a:5672 | p/w | /
-          amqp://app:pw@a:5672/me@prod | a:5672 | pw | me@prod
-          amqp://app:1234/w@a | a:5672 | 1234/w | /
-          amqp://team/app:pw@a | a:5672 | pw | /
           """)
   void address_isReadAsMeant(String uri, String hosts, String password, String virtualHost) {
     ConnectionSettings settings = Brokers.builder(uri).connectionSettings();
@@ -76,6 +59,36 @@ final class AddressFormsTest {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Brokers.builder(uri).connectionSettings())
         .withMessageNotContaining("s3cret");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "amqp://app:pw@host/me@prod",
+        "amqp://a/team@prod",
+        "amqp://a:5672/team@prod",
+        "amqp://app:p@ss/w@a",
+        "amqp://app:p@s.s/w@a",
+        "amqp://first.last:1234/w@a",
+        "amqp://app:pw@a:5672/me@b.example",
+        "amqp://app:p/w@a",
+        "amqp://app:12/w@a",
+        "amqp://app:1234/w@a.example",
+        "amqp://first.last:1/w@a",
+        "amqp://app:p@ss/w@a:5672",
+        "amqp://app:p@ss/w@a/v",
+        "amqp://app:p@ss/w@a.example",
+        "amqp://app:p/w@a/v",
+        "amqp://app:p/w@a:5672",
+        "amqp://app:pw@a:5672/me@prod",
+        "amqp://app:1234/w@a",
+        "amqp://team/app:pw@a",
+      })
+  void atSignAfterASlash_isAnErrorThatNamesTheEncodings(String uri) {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Brokers.builder(uri).connectionSettings())
+        .withMessageStartingWith("address 'amqp://***' has an @ after a /")
+        .withMessageEndingWith("encode @ as %40 and / as %2F");
   }
 
   @Test

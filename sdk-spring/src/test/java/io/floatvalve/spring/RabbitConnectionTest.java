@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.Codec;
 import io.floatvalve.MessagingException;
+import io.floatvalve.internal.BrokerMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.CapturedLog;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -64,6 +65,19 @@ final class RabbitConnectionTest {
               assertThat(List.of(used.getUsername(), used.getPassword(), used.getVirtualHost()))
                   .containsExactly("app", "p%w", "a/b");
               assertThat(used.getPort()).isEqualTo(broker.port());
+            });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"pw", "p/w"})
+  void atSignInTheVirtualHostOfSpringBoot_doesNotBeginTheHost(String password, RabbitNode broker) {
+    String node = broker.host() + ":" + broker.port();
+    application
+        .withPropertyValues("spring.rabbitmq.addresses=app:%s@%s/me@%2$s".formatted(password, node))
+        .run(
+            context -> {
+              var messaging = (BrokerMessaging) context.getBean(RabbitMessaging.class);
+              assertThat(messaging.connectsTo(broker.host(), broker.port(), "me@" + node)).isTrue();
             });
   }
 

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link java.net.URI} is not used: it rejects host names with an underscore, and repeats the
  * password in its exceptions.
  *
- * <p>The scheme can be in upper or lower case, and white space around the address is ignored. If
- * {@code @} or {@code /} is not percent-encoded, this class must guess which part is the host.
+ * <p>The scheme can be in upper or lower case, and white space around the address is ignored. An
+ * {@code @} after a {@code /} is invalid: in {@code app:p@a/v@b}, the host could be {@code a} or
+ * {@code b}, and the wrong one would receive the password.
  *
  * @param virtualHost the path; null if it is empty or {@code /}
  */
@@ -29,10 +30,6 @@ public record AmqpUri(
   private static final int PLAIN_PORT = 5672;
   private static final int TLS_PORT = 5671;
   private static final Pattern NEXT_URI = Pattern.compile("(?i)[,;]\\s*+(?=amqps?://)");
-  private static final Pattern HOSTS =
-      Pattern.compile("(([\\w.-]++|\\[[^]]++])(:\\d{4,5})?\\s*+(,\\s*+|$))++");
-  private static final Pattern OBVIOUS_HOST =
-      Pattern.compile("^(localhost|127\\.0\\.0\\.1)(:|$)|:567[12]$");
 
   /** Parses URIs that are separated by commas or semicolons, with or without white space. */
   public static Stream<AmqpUri> parseList(String uris) {
@@ -59,7 +56,13 @@ public record AmqpUri(
     String[] restAndQuery = uri.substring(schemeEnd + 3).split("\\?", 2);
     var parameters = parameters(uri, restAndQuery.length == 1 ? "" : restAndQuery[1]);
     String rest = restAndQuery[0];
-    int at = endOfUser(rest);
+    int at = rest.lastIndexOf('@');
+    if (rest.lastIndexOf('/', at) >= 0) {
+      throw invalid(
+          uri,
+          "has an @ after a /, so its host is unclear: in the user, the password and the virtual"
+              + " host, encode @ as %40 and / as %2F");
+    }
     String[] user = at < 0 ? new String[0] : rest.substring(0, at).split(":", 2);
     if (user.length > 1 && repeatsUser(user[0], user[1])) {
       throw invalid(uri, "must name the user once, or repeat the scheme after each comma");
@@ -82,44 +85,6 @@ public record AmqpUri(
   /** In {@code app:pw@a,app:pw@b}, the password would otherwise be {@code pw@a,app:pw}. */
   private static boolean repeatsUser(String username, String password) {
     return password.contains("@") && password.contains("," + username + ":");
-  }
-
-  /**
-   * Returns the position of the {@code @} before the hosts, or -1. By RFC 3986, an {@code @} after
-   * a slash belongs to the virtual host. But people also leave a slash in a password unencoded, so
-   * this method has to guess. When in doubt, it chooses the password, because a host or virtual
-   * host would appear in the log.
-   *
-   * <pre>{@code
-   * address                password  host  virtual host  reason
-   * app:p@ss@a/v           p@ss      a     v             no @ follows the slash
-   * app:p/w@a/v            p/w       a     v             a second slash follows
-   * app:p/w@a:5672         p/w       a                   a colon follows the slash
-   * app:p/w@a              p/w       a                   "p" is no port
-   * a/team@prod                      a     team@prod     no password begins before the slash
-   * app:pw@a:5672/me@prod  pw        a     me@prod       the port is that of AMQP
-   * app:p@ss/w@a           p@ss/w    a                   in doubt: "ss" could be a host
-   * app:1234/w@a           1234/w    a                   in doubt: 1234 could be a port
-   * }</pre>
-   */
-  private static int endOfUser(String rest) {
-    int slash = rest.indexOf('/');
-    int last = rest.lastIndexOf('@');
-    if (slash < 0 || !couldBeVirtualHostWithAt(rest.substring(slash + 1))) {
-      return last;
-    }
-    int at = rest.lastIndexOf('@', slash);
-    return areClearlyHosts(rest.substring(at + 1, slash), at >= 0) ? at : last;
-  }
-
-  private static boolean couldBeVirtualHostWithAt(String text) {
-    return text.contains("@") && !text.contains("/") && !text.contains(":");
-  }
-
-  private static boolean areClearlyHosts(String text, boolean followsAt) {
-    boolean couldBeInPassword = followsAt || text.contains(":");
-    return HOSTS.matcher(text).matches()
-        && (!couldBeInPassword || OBVIOUS_HOST.matcher(text).find());
   }
 
   private static String schemeProblem(String scheme) {

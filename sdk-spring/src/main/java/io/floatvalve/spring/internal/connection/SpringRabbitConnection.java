@@ -30,7 +30,7 @@ public final class SpringRabbitConnection {
   /** Unlike a URI, an address of Spring Boot has no percent-encoding. */
   private static final Pattern ADDRESS =
       Pattern.compile(
-          "(?i)(?:amqp(?<tls>s)?://)?(?:(?<user>[^:/]*)(?::(?<password>.*))?@)?(?<node>[^/]*)(?:/(?<vhost>.*))?",
+          "(?i)(?:amqp(?<tls>s)?://)?(?:(?<user>[^:/]*)(?::(?<password>[^/]*|[^@]*))?@)?(?<node>[^/]*)(?:/(?<vhost>.*))?",
           Pattern.DOTALL);
 
   private final Binder binder;
