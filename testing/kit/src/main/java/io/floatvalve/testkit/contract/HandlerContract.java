@@ -8,11 +8,13 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.Publisher;
 import io.floatvalve.RateLimit;
 import io.floatvalve.testkit.CapturedLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
@@ -23,6 +25,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -243,5 +246,44 @@ interface HandlerContract {
 
     assertThat(handlers.maxRunning()).isEqualTo(5);
     fixture.closeAndAssertAllAcknowledged(consumer);
+  }
+
+  @Test
+  default void handlersCallbacksAndListeners_inheritNoThreadLocal(Fixture f) throws Exception {
+    var tenant = new InheritableThreadLocal<String>();
+    Map<String, Boolean> isClean = new ConcurrentHashMap<>();
+    Consumer<String> record =
+        place -> isClean.merge(place, tenant.get() == null, Boolean::logicalAnd);
+    f.onEvent(event -> record.accept("event"));
+
+    Waits.outcome(
+        Waits.inBackground(
+            () -> {
+              Thread request = Thread.currentThread();
+              tenant.set("of a web request");
+              f.consumer()
+                  .start(
+                      delivery -> {
+                        record.accept("handler");
+                        delivery.deadLetter("causes an event");
+                      });
+              Publisher<byte[]> publisher = f.publisher().open();
+              while (!isClean.containsKey(
+                  "callback")) { // the caller runs it if the outcome is known
+                publisher
+                    .publishAsync(new byte[1])
+                    .thenRun(
+                        () -> {
+                          if (Thread.currentThread() != request) {
+                            record.accept("callback");
+                          }
+                        })
+                    .get();
+              }
+              return request;
+            }));
+
+    f.waitUntil(() -> isClean.size() == 3);
+    assertThat(isClean).doesNotContainValue(false);
   }
 }
