@@ -1,6 +1,7 @@
 package io.floatvalve;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.floatvalve.internal.latency.LatencyRecorder;
 import io.floatvalve.internal.latency.LatencyView;
@@ -39,6 +40,30 @@ final class LatencyLogTest {
       assertThat(interval.getTotalCount()).isEqualTo(2);
       assertThat(reader.nextIntervalHistogram()).isNull();
       reader.close();
+    }
+  }
+
+  @Test
+  void namesInOtherScripts_stayApart(@TempDir Path folder) throws IOException {
+    try (LatencyLog log = LatencyLog.open(folder, Duration.ofHours(1))) {
+      List.of("注文", "請求", "配送").forEach(name -> log.add(name, this::latency));
+      handler.record(5_000_000);
+    }
+
+    try (var files = Files.list(folder)) {
+      assertThat(Files.readString(files.findFirst().orElseThrow()))
+          .contains("Tag=注文.handler,", "Tag=請求.handler,", "Tag=配送.handler,");
+    }
+  }
+
+  @Test
+  void nameWithTheTagOfAnotherName_doesNotReplaceIt(@TempDir Path folder) throws IOException {
+    try (LatencyLog log = LatencyLog.open(folder, Duration.ofHours(1))) {
+      log.add("orders/eu", this::latency).add("orders/eu", this::latency);
+
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> log.add("orders:eu", this::latency))
+          .withMessageContainingAll("'orders/eu'", "'orders:eu'", "'orders_eu'");
     }
   }
 
