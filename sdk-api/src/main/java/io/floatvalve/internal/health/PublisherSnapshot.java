@@ -36,9 +36,15 @@ public record PublisherSnapshot(
    * @param responded the broker confirmed, nacked or returned a message, or the first one waited
    * @param blocked the broker blocked the connection; zero if it is not blocked
    * @param windowNotFull a message could be sent immediately, or there was none to send
+   * @param decided the oldest future that waits for its callbacks got its outcome; zero if none
+   *     waits
    */
   public record Since(
-      Duration opened, Duration responded, Duration blocked, Duration windowNotFull) {}
+      Duration opened,
+      Duration responded,
+      Duration blocked,
+      Duration windowNotFull,
+      Duration decided) {}
 
   /**
    * What happened in the last seconds.

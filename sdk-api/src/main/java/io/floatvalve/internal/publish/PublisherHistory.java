@@ -102,10 +102,12 @@ final class PublisherHistory {
   /**
    * Returns the state and the numbers for health checks.
    *
+   * @param sinceDecided see {@link Since#decided}
    * @param longestPause as in {@link #detectStall}
    */
   synchronized PublisherSnapshot snapshot(
       PublisherStatus status,
+      Duration sinceDecided,
       String displayName,
       int maxWindow,
       long longestPause,
@@ -125,7 +127,8 @@ final class PublisherHistory {
             sinceNanos(now, status.connection().sinceNanos()),
             sinceNanos(now, respondedNanos),
             sinceNanos(now, status.blocking().sinceNanos()),
-            sinceNanos(now, windowNotFullNanos)),
+            sinceNanos(now, windowNotFullNanos),
+            sinceDecided),
         new Recent(
             sinceNanos(now, base.outcomes.nanos),
             base.outcomes.addedUntil(status, Kind.CONFIRMED),

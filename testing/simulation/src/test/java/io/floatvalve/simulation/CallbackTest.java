@@ -1,5 +1,6 @@
 package io.floatvalve.simulation;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -100,6 +101,25 @@ final class CallbackTest {
         .filteredOn(each -> each.type() == Event.Type.HANDLER_SLOW)
         .singleElement()
         .satisfies(each -> assertThat(each.text()).contains("'orders'", "thenAcceptAsync"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0.004, callbacks-waiting", "0.001, ''"})
+  void callbacksThatFallBehind_areAFindingUntilTheyCatchUp_andKeepTheirOrder(
+      double seconds, String finding) {
+    Instance instance = broker.connect();
+    Job job = new Job(instance);
+    for (int i = 0; i < 500; i++) {
+      job.send(10, seconds);
+      Time.sleep(0.02);
+    }
+    Time.sleep(1);
+
+    assertThat(instance.health().findings().stream().map(Health.Finding::code).collect(joining()))
+        .isEqualTo(finding);
+    job.assertFinishedWithin(15);
+    assertThat(job.ended).isSorted();
+    assertThat(instance.health().status()).isEqualTo(Health.Status.UP);
   }
 
   @Test
