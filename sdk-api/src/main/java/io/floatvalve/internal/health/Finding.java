@@ -5,18 +5,23 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A problem of a publisher or consumer. Its texts contain no payloads and no secrets.
+ * A problem of a publisher or consumer. Its texts contain no payloads, keys or secrets.
  *
  * @param code the name that alerts use, such as {@code handler-slow}; it never changes
  * @param what the problem with its most important numbers
  * @param evidence further measurements; at least one line. An indented line continues the one
  *     before it
  * @param remedy how to solve the problem
+ * @param key the key whose messages wait, or empty. Only {@code Messaging.explain} shows it
  */
-public record Finding(String code, String what, List<String> evidence, String remedy) {
+public record Finding(String code, String what, List<String> evidence, String remedy, String key) {
+  public Finding(String code, String what, List<String> evidence, String remedy) {
+    this(code, what, evidence, remedy, "");
+  }
+
   Finding withEvidence(List<String> more) {
     return new Finding(
-        code, what, Stream.concat(evidence.stream(), more.stream()).toList(), remedy);
+        code, what, Stream.concat(evidence.stream(), more.stream()).toList(), remedy, key);
   }
 
   /** Converts this finding to the public type. {@code source} names the publisher or consumer. */

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
+import io.floatvalve.Event;
 import io.floatvalve.Health;
 import io.floatvalve.Message;
+import io.floatvalve.internal.MessagingSettings;
 import io.floatvalve.simulation.broker.Instance;
 import io.floatvalve.simulation.broker.QueueRules;
 import java.time.Duration;
@@ -41,7 +43,8 @@ final class BlockedKeyFindingTest {
     firstFindings(2);
     assertThat(instance.explain())
         .containsSubsequence(
-            "the key 'customer-100' has been blocked for 31 s, with 6 messages waiting",
+            "a key has been blocked for 31 s, with 6 messages waiting",
+            "Key: customer-100\n",
             "attempt 3 failed for ",
             "the last error: java.lang.ArithmeticException",
             "set deadLetter")
@@ -63,7 +66,7 @@ final class BlockedKeyFindingTest {
 
     firstFindings(40);
 
-    assertThat(instance.explain()).contains("'customer-157'", "2 keys are blocked");
+    assertThat(instance.explain()).contains("Key: customer-157\n", "2 keys are blocked");
   }
 
   @Test
@@ -83,7 +86,7 @@ final class BlockedKeyFindingTest {
     byKey().deadLetter("dead").maxAttempts(3).start(this::handle);
     firstFindings(71);
 
-    assertThat(instance.explain()).contains("'bad' has been blocked for 31 s");
+    assertThat(instance.explain()).contains("a key has been blocked for 31 s", "Key: bad\n");
   }
 
   @Test
@@ -148,7 +151,7 @@ final class BlockedKeyFindingTest {
     firstFindings(45);
 
     assertThat(instance.explain())
-        .contains("the key 'bad' has been blocked", "has reached its limit")
+        .contains("a key has been blocked", "Key: bad\n", "has reached its limit")
         .doesNotContain("higher prefetch", "handlers are slow");
   }
 
@@ -184,9 +187,28 @@ final class BlockedKeyFindingTest {
 
     firstFindings(31);
 
-    String shown = "'a\\n<b>" + "x".repeat(95) + "...'";
-    assertThat(instance.explain()).contains(shown);
-    assertThat(instance.health().findings().get(0).problem()).contains(shown);
+    assertThat(instance.explain()).contains("Key: a\\n<b>" + "x".repeat(95) + "...\n");
+  }
+
+  @Test
+  void key_isShownOnlyByExplain() {
+    List<Event> events = new ArrayList<>();
+    instance = time.broker.connect(MessagingSettings.DEFAULTS.plusListener(events::add));
+    instance
+        .consumer("q")
+        .orderedBy(any -> "one\u2028secret\r\nsecret")
+        .start(each -> Time.sleep(45));
+
+    firstFindings(1);
+    Time.sleep(40);
+
+    assertThat(instance.explain()).contains("Key: one");
+    assertThat(instance.health().toString()).contains("its key").doesNotContain("secret");
+    assertThat(events)
+        .filteredOn(each -> each.type() == Event.Type.STALLED)
+        .asString()
+        .contains("its key")
+        .doesNotContain("secret");
   }
 
   @Test
