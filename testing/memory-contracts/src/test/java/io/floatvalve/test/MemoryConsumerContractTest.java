@@ -1,9 +1,9 @@
 package io.floatvalve.test;
 
 import io.floatvalve.testkit.contract.BrokerUnderTest;
-import io.floatvalve.testkit.contract.ConsumerContract;
+import io.floatvalve.testkit.contract.TopicConsumerContract;
 
-class MemoryConsumerContractTest extends ConsumerContract {
+class MemoryConsumerContractTest extends TopicConsumerContract {
   @Override
   protected BrokerUnderTest broker() {
     return new MemoryUnderTest();
