@@ -2,13 +2,17 @@ package io.floatvalve.spring.internal.connection;
 
 import io.floatvalve.Health;
 import io.floatvalve.Messaging;
+import io.floatvalve.internal.BrokerMessaging;
 import io.floatvalve.internal.metrics.MetricPreview;
 import java.lang.reflect.Proxy;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -34,7 +38,15 @@ public record MessagingBeans(ConfigurableListableBeanFactory beans) {
     return names().allMatch(this::isUnused);
   }
 
-  private Stream<String> names() {
+  /** Returns nothing for a mock, or for another class of the application. */
+  public static Optional<BrokerMessaging> unwrap(Object bean) {
+    return Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(bean), bean)
+            instanceof BrokerMessaging own
+        ? Optional.of(own)
+        : Optional.empty();
+  }
+
+  Stream<String> names() {
     return Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, Messaging.class))
         .filter(name -> !ScopedProxyUtils.isScopedTarget(name));
   }
