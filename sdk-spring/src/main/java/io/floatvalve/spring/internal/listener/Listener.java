@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
 public final class Listener {
 
   private final String name;
+  private final String method;
   private final String source;
+  private final boolean hasPattern;
   private final List<ConsumerProperties> settings;
   private final Supplier<MessageConsumer> starter;
   private volatile @Nullable MessageConsumer consumer; // written under this object's lock
@@ -20,15 +22,21 @@ public final class Listener {
   /**
    * Creates a listener that does not run.
    *
+   * @param method the class of the bean, the name of the method and the type of its parameter
+   * @param hasPattern whether the source is a pattern of topics
    * @param settings its properties, attributes and defaults, those that count most first
    */
   Listener(
       String name,
+      String method,
       String source,
+      boolean hasPattern,
       List<ConsumerProperties> settings,
       Supplier<MessageConsumer> starter) {
     this.name = name;
+    this.method = method;
     this.source = source;
+    this.hasPattern = hasPattern;
     this.settings = settings;
     this.starter = starter;
   }
@@ -39,6 +47,14 @@ public final class Listener {
 
   public String source() {
     return source;
+  }
+
+  String method() {
+    return method;
+  }
+
+  boolean hasPattern() {
+    return hasPattern;
   }
 
   /** Returns the value of a setting, if the application has chosen one. */
