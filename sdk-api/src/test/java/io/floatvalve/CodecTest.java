@@ -67,10 +67,10 @@ final class CodecTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "zstd", "ascii"})
-  void unreadableText_isRefusedWithItsEncoding(String encoding) {
+  @CsvSource({"UTF-8, UTF-8", "secret, UTF-8", "zstd, UTF-8", "ascii, US-ASCII"})
+  void unreadableText_isRefusedWithTheCharsetThatWasTried(String encoding, String charset) {
     assertThatThrownBy(() -> text("secret ë".getBytes(ISO_8859_1), encoding))
-        .hasMessageContainingAll("is not valid", "content encoding: " + encoding)
+        .hasMessageContainingAll("is not valid " + charset, "content type or encoding")
         .hasMessageNotContaining("secret");
   }
 

@@ -87,6 +87,8 @@ final class Jackson3Mapping implements JsonMapping {
       return writer.apply(value);
     } catch (RuleViolation e) {
       throw explain(e);
+    } catch (JacksonException e) {
+      throw pathOf(e).insteadOfWriting(e);
     }
   }
 
@@ -107,7 +109,7 @@ final class Jackson3Mapping implements JsonMapping {
     }
   }
 
-  private IllegalArgumentException explain(RuntimeException thrown) {
+  private JsonError pathOf(RuntimeException thrown) {
     JsonError error =
         new JsonError(
             type.getRawClass(),
@@ -116,6 +118,11 @@ final class Jackson3Mapping implements JsonMapping {
     if (thrown instanceof JacksonException e) {
       e.getPath().forEach(at -> error.enter(at.from(), at.getPropertyName(), at.getIndex()));
     }
+    return error;
+  }
+
+  private IllegalArgumentException explain(RuntimeException thrown) {
+    JsonError error = pathOf(thrown);
     if (thrown instanceof RuleViolation e) {
       return error.because(e.getOriginalMessage());
     } else if (thrown instanceof InvalidDefinitionException e && e.getType() != null) {

@@ -36,7 +36,7 @@ import shop.BothLibraries.Dead;
 final class InvalidPayloadTest {
   private static final String GOOD = "{\"weight\":3}";
   private static final String BAD = "{\"weight\":0}";
-  private static final String VIOLATION = "weight violates @Positive (must be greater than 0)";
+  private static final String VIOLATION = "weight violates @Positive";
 
   private static BothLibraries service;
 
@@ -244,10 +244,10 @@ final class InvalidPayloadTest {
 
     assertThat(reasonOf(service.toFloatvalve("login", message(login))))
         .contains(
-            "password violates @Size;",
+            "password violates @Size(message=${validatedValue} is short, min=20);",
             "quotas[] violates @Positive",
             "token violates @Known;",
-            "token violates @Size (needs 20 characters)")
+            "token violates @Size(message=needs {min} characters, min=20)")
         .doesNotContain("secret");
   }
 }

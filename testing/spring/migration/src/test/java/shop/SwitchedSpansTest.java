@@ -53,7 +53,7 @@ final class SwitchedSpansTest extends SwitchFixture {
   }
 
   /** The SDK's own class does not load beside the incubator API that Pulsar's client brings. */
-  private record Telemetry(TracerProvider getTracerProvider, ContextPropagators getPropagators)
+  record Telemetry(TracerProvider getTracerProvider, ContextPropagators getPropagators)
       implements OpenTelemetry {}
 
   @ParameterizedTest

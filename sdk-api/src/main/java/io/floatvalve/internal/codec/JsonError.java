@@ -1,7 +1,10 @@
 package io.floatvalve.internal.codec;
 
+import java.lang.reflect.Field;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,9 +44,12 @@ public final class JsonError {
   private final StringBuilder path;
   private final Function<Class<?>, Stream<String>> properties;
 
-  /** Begins at the declared type. The function returns the names that Jackson has for a class. */
-  public JsonError(Class<?> root, Function<Class<?>, Stream<String>> properties) {
-    this.path = new StringBuilder(root.getSimpleName().replace("[]", ""));
+  /**
+   * Begins at the declared type, if it is known. The function returns the names that Jackson has
+   * for a class.
+   */
+  public JsonError(@Nullable Class<?> root, Function<Class<?>, Stream<String>> properties) {
+    this.path = new StringBuilder(root == null ? "JSON" : root.getSimpleName().replace("[]", ""));
     this.properties = properties;
   }
 
@@ -52,16 +58,28 @@ public final class JsonError {
     if (name == null) {
       path.append('[').append(index < 0 ? "*" : index).append(']');
     } else {
-      path.append('.').append(owner != null && declares(owner, name) ? name : "*");
+      path.append('.').append(owner == null ? "*" : declaredName(classOf(owner), name));
     }
   }
 
-  private boolean declares(Object owner, String name) {
-    Class<?> type = owner instanceof Class<?> named ? named : owner.getClass();
-    return !Map.class.isAssignableFrom(type)
-        // Jackson names no properties for a builder.
-        && (Stream.of(type.getDeclaredFields()).anyMatch(each -> each.getName().equals(name))
-            || properties.apply(type).anyMatch(name::equals));
+  static Class<?> classOf(Object owner) {
+    return owner instanceof Class<?> named ? named : owner.getClass();
+  }
+
+  /** Jackson names no properties for a builder, and the mapper of a library is not known. */
+  private String declaredName(Class<?> type, String name) {
+    if (Map.class.isAssignableFrom(type)) {
+      return "*";
+    }
+    Stream<String> fields =
+        superclassesOf(type)
+            .flatMap(each -> Stream.of(each.getDeclaredFields()))
+            .map(Field::getName)
+            .filter(
+                each -> each.equals(name) || each.equalsIgnoreCase(name.replaceAll("[_-]", "")));
+    return Stream.concat(properties.apply(type).filter(name::equals), fields)
+        .findFirst()
+        .orElse("*");
   }
 
   /** Returns the exception for a problem whose text has no part of the payload. */
@@ -73,20 +91,39 @@ public final class JsonError {
    * Returns the exception that replaces one of Jackson. It has a cause only if the application's
    * own code has thrown one.
    */
-  public IllegalArgumentException insteadOf(Exception thrown, @Nullable Class<?> target) {
-    List<Throwable> chain =
-        Stream.<Throwable>iterate(thrown, each -> each != null, Throwable::getCause)
-            .limit(MAX_CAUSES)
-            .toList();
-    for (Throwable each : chain) {
-      if (isFromApplication(each)) {
-        return new IllegalArgumentException(path + ": " + each, each);
-      }
-    }
+  public IllegalArgumentException insteadOf(Throwable thrown, @Nullable Class<?> target) {
+    return ofApplication(thrown).orElseGet(() -> ofJackson(thrown, target));
+  }
+
+  /** Like {@link #insteadOf}, for a value that cannot be written. */
+  public IllegalArgumentException insteadOfWriting(Throwable thrown) {
+    return ofApplication(thrown)
+        .orElseGet(
+            () ->
+                because(
+                    ("Jackson cannot write the value (%s). Check that the mapper has a module for"
+                            + " its type, and that it has no cycle and no null as the key of a map")
+                        .formatted(thrown.getClass().getSimpleName())));
+  }
+
+  private Optional<IllegalArgumentException> ofApplication(Throwable thrown) {
+    return causesOf(thrown).stream()
+        .filter(JsonError::isFromApplication)
+        .findFirst()
+        .map(own -> new IllegalArgumentException(path + ": " + own, own));
+  }
+
+  /** Returns the exception itself, and then its causes. */
+  static List<Throwable> causesOf(Throwable thrown) {
+    return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES).toList();
+  }
+
+  private IllegalArgumentException ofJackson(Throwable thrown, @Nullable Class<?> target) {
     if (String.valueOf(thrown.getMessage()).startsWith("Trailing token")) {
       return because("the payload has more than one JSON value. Publish each one by itself");
     }
-    String kind = chain.stream().flatMap(JsonError::kindsOf).findFirst().orElse(BAD_VALUE);
+    String kind =
+        causesOf(thrown).stream().flatMap(JsonError::kindsOf).findFirst().orElse(BAD_VALUE);
     String problem =
         PROBLEMS
             .getOrDefault(kind, kind)
@@ -97,9 +134,18 @@ public final class JsonError {
   }
 
   private static Stream<String> kindsOf(Throwable thrown) {
-    return Stream.<Class<?>>iterate(thrown.getClass(), each -> each != null, Class::getSuperclass)
+    return superclassesOf(thrown.getClass())
         .map(Class::getSimpleName)
         .filter(PROBLEMS::containsKey);
+  }
+
+  private static Stream<Class<?>> superclassesOf(Class<?> type) {
+    return Stream.iterate(type, Objects::nonNull, Class::getSuperclass);
+  }
+
+  /** Includes the copy of Jackson in Pulsar's client. */
+  static boolean isOfJackson(String className) {
+    return className.startsWith("tools.jackson.") || className.contains("com.fasterxml.jackson.");
   }
 
   /**
@@ -110,7 +156,7 @@ public final class JsonError {
     boolean outsideJackson = false;
     for (StackTraceElement frame : thrown.getStackTrace()) {
       String name = frame.getClassName();
-      if (name.startsWith("tools.jackson.") || name.startsWith("com.fasterxml.jackson.")) {
+      if (isOfJackson(name)) {
         return outsideJackson && !name.contains(".datatype.");
       }
       outsideJackson |= !name.matches("(java|javax|jdk|sun|com\\.sun)\\..*");

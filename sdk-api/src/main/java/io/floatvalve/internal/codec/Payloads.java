@@ -42,9 +42,9 @@ public final class Payloads {
     String text = decode(bytes, charset);
     if (text == null) {
       throw new IllegalArgumentException(
-          ("the payload is not valid %s (content type: %s, content encoding: %s): the publisher"
-                  + " must name a charset that Java knows, and may compress only with gzip")
-              .formatted(charset, message.contentType(), message.contentEncoding()));
+          ("the payload is not valid %s: its content type or encoding must name a charset that Java"
+                  + " knows, and the publisher may compress only with gzip")
+              .formatted(charset));
     }
     return text.startsWith("\uFEFF") ? text.substring(1) : text;
   }

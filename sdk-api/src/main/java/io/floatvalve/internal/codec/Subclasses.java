@@ -3,7 +3,6 @@ package io.floatvalve.internal.codec;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.floatvalve.Message;
-import io.floatvalve.internal.event.Printable;
 import java.lang.reflect.Modifier;
 import java.util.Map;
 import java.util.TreeMap;
@@ -63,9 +62,10 @@ public final class Subclasses {
       return named;
     }
     throw new IllegalArgumentException(
-        ("the message must name one permitted subclass of %s %s, but its type is %s and its header"
-                + " __TypeId__ is %s. Publish it with a codec for the sealed type, or add its class")
-            .formatted(sealed.getName(), byName.keySet(), quoted(type), quoted(id)));
+        ("the message must name one permitted subclass of %s %s, but its type %s, and its header"
+                + " __TypeId__ %s. Publish it with a codec for the sealed type, or add its class")
+            .formatted(
+                sealed.getName(), byName.keySet(), describe(type, ofType), describe(id, ofId)));
   }
 
   /**
@@ -84,7 +84,11 @@ public final class Subclasses {
     return className.substring(className.lastIndexOf('.') + 1);
   }
 
-  private static String quoted(@Nullable String name) {
-    return name == null ? "missing" : "'" + Printable.shortText(name) + "'";
+  /** Does not quote the name, which can be any text of the message. */
+  private static String describe(@Nullable String name, @Nullable Class<?> named) {
+    if (named != null) {
+      return "names " + named.getSimpleName();
+    }
+    return name == null ? "is missing" : "names none of them";
   }
 }

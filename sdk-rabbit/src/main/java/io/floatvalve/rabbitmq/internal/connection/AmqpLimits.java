@@ -42,7 +42,7 @@ public final class AmqpLimits {
     long bytes = utf8Bytes(text);
     return bytes <= MAX_SHORT_STRING_BYTES
         ? null
-        : what + " must be at most 255 bytes in UTF-8, has " + bytes + ": " + shortened(text);
+        : what + " must be at most 255 bytes in UTF-8, has " + bytes;
   }
 
   /**
@@ -159,7 +159,7 @@ public final class AmqpLimits {
     if (time == null || Math.abs(time.getEpochSecond()) < MAX_SECONDS) {
       return null;
     }
-    return what + " must be within 292 million years of 1970, was " + time;
+    return what + " must be within 292 million years of 1970";
   }
 
   /** Returns the encoded size of a table in bytes, without its length field of four bytes. */
@@ -205,9 +205,5 @@ public final class AmqpLimits {
       return 6;
     }
     return 9; // Long, Double, Instant
-  }
-
-  private static String shortened(String text) {
-    return "'" + text.substring(0, 40) + "…'";
   }
 }

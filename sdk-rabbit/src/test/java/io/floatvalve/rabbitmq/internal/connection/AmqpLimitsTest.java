@@ -42,7 +42,7 @@ class AmqpLimitsTest {
     assertThat(AmqpLimits.shortStringError("x", "ä".repeat(127))).isNull();
     assertThat(AmqpLimits.shortStringError("x", "€".repeat(85))).isNull();
     assertThat(AmqpLimits.shortStringError("routing key", "ä".repeat(128)))
-        .startsWith("routing key must be at most 255 bytes in UTF-8, has 256: 'ää");
+        .isEqualTo("routing key must be at most 255 bytes in UTF-8, has 256");
     assertThat(AmqpLimits.shortStringError("x", "a".repeat(256))).contains("has 256");
   }
 

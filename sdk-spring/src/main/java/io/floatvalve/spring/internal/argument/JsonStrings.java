@@ -49,7 +49,12 @@ final class JsonStrings {
         byte[].class.getName().equals(Subclasses.typeId(message)) && isJson(message)
             ? unquote(Codec.text().decode(message))
             : null;
-    return base64 == null ? Codec.bytes().decode(message) : Base64.getDecoder().decode(base64);
+    try {
+      return base64 == null ? Codec.bytes().decode(message) : Base64.getDecoder().decode(base64);
+    } catch (IllegalArgumentException e) { // its text has a character of the payload
+      throw new IllegalArgumentException(
+          "the header __TypeId__ names byte[], but the JSON string is not Base64");
+    }
   }
 
   private static boolean isJson(Message message) {

@@ -3,11 +3,15 @@ package io.floatvalve.spring.internal.argument;
 import jakarta.validation.ConstraintViolation;
 import jakarta.validation.ElementKind;
 import jakarta.validation.Path;
-import jakarta.validation.metadata.ConstraintDescriptor;
+import java.lang.annotation.Annotation;
+import java.util.Objects;
 import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.util.ObjectUtils;
 
 /**
  * Builds the text of the exception for an invalid message. It names the fields and the constraints,
@@ -15,21 +19,12 @@ import java.util.stream.Collectors;
  */
 final class Violations {
   private static final int MAX_LISTED = 10;
-  private static final Pattern BUILT_IN =
-      Pattern.compile(
-          "\\{(jakarta\\.validation|org\\.hibernate\\.validator)\\.constraints\\.[\\w.]+}");
 
   private final Set<String> texts = new TreeSet<>();
 
   void add(String prefix, ConstraintViolation<?> violation) {
     String path = path(prefix, violation.getPropertyPath());
-    String name =
-        violation.getConstraintDescriptor().getAnnotation().annotationType().getSimpleName();
-    texts.add(
-        (path.isEmpty() ? "the value" : path)
-            + " violates @"
-            + name
-            + (isFreeOfValues(violation) ? " (" + violation.getMessage() + ")" : ""));
+    texts.add((path.isEmpty() ? "the value" : path) + " violates " + constraintOf(violation));
   }
 
   private static String path(String prefix, Path nodes) {
@@ -45,21 +40,22 @@ final class Violations {
     return path.toString();
   }
 
-  /** An expression, a resource bundle or a validator can put the value into a message. */
-  private static boolean isFreeOfValues(ConstraintViolation<?> violation) {
-    ConstraintDescriptor<?> constraint = violation.getConstraintDescriptor();
-    String template = violation.getMessageTemplate();
-    if (!template.equals(constraint.getMessageTemplate())) {
-      return false;
-    } else if (BUILT_IN.matcher(template).matches()) {
-      return !(violation.getInvalidValue() instanceof CharSequence text
-          && !text.toString().isBlank()
-          && violation.getMessage().contains(text));
-    }
-    for (String attribute : constraint.getAttributes().keySet()) {
-      template = template.replace("{" + attribute + "}", "");
-    }
-    return !template.contains("{");
+  /**
+   * Describes the annotation as the application has written it, such as {@code @Size(max=4)}. The
+   * message of the violation is not used, because an expression, a resource bundle or a validator
+   * can put the value into it.
+   */
+  private static String constraintOf(ConstraintViolation<?> violation) {
+    Annotation annotation = violation.getConstraintDescriptor().getAnnotation();
+    StringJoiner attributes = new StringJoiner(", ", "(", ")").setEmptyValue("");
+    new TreeMap<>(AnnotationUtils.getAnnotationAttributes(annotation))
+        .forEach(
+            (name, value) -> {
+              if (!Objects.deepEquals(value, AnnotationUtils.getDefaultValue(annotation, name))) {
+                attributes.add(name + "=" + ObjectUtils.nullSafeToString(value));
+              }
+            });
+    return "@" + annotation.annotationType().getSimpleName() + attributes;
   }
 
   boolean isEmpty() {

@@ -17,7 +17,7 @@ final class StoppedFinding {
             "listener-stopped",
             "listener of " + new TreeSet<>(queues),
             "the listener has stopped, and leaves its messages in the queue: "
-                + Printable.describe(ListenerFailures.unwrap(failure)),
+                + Printable.describe(ReportedFailure.of(failure)),
             "remove the cause, then start the listener or the application again");
     if (messaging instanceof BrokerMessaging own) {
       own.addLimitation(finding);
