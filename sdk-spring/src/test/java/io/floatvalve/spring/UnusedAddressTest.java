@@ -23,7 +23,7 @@ final class UnusedAddressTest {
 
   /** No test needs an answer of its broker. */
   @AutoClose
-  private final ServerSocket silent = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
+  private final ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
 
   private final String node = "127.0.0.1:" + silent.getLocalPort();
 
