@@ -171,6 +171,36 @@ class TopologyTest extends TopologyFixture {
     assertThat(messaging.health().findings()).isEmpty();
   }
 
+  @Test
+  void autoDeleteQueue_isRestoredByALaterConsumer() throws Exception {
+    messaging.declare(RabbitExchange.of(exchange, "direct").autoDelete());
+    messaging.declare(RabbitQueue.classic(queue).autoDelete().bind(exchange, "new"));
+    closeConsumerOf(queue);
+    eventually().untilAsserted(() -> assertNotFound(c -> c.exchangeDeclarePassive(exchange)));
+    List<String> handled = new CopyOnWriteArrayList<>();
+
+    messaging.consumer(queue, Codec.text()).start(d -> handled.add(d.value()));
+
+    awaitRouted("new", handled);
+  }
+
+  @Test
+  void autoDeleteExchange_thatAnotherClientHasKept_isRestoredWithALaterBinding() throws Exception {
+    String foreign = newName("foreign");
+    messaging.declare(RabbitExchange.of(exchange, "direct").autoDelete());
+    messaging.declare(RabbitQueue.classic(queue).bind(exchange, "old"));
+    broker.withChannel(c -> c.queueDeclare(foreign, true, false, false, null));
+    broker.withChannel(c -> c.queueBind(foreign, exchange, "other"));
+    messaging.unbind(queue, exchange, "old");
+    messaging.bind(queue, exchange, "new");
+    List<String> handled = new CopyOnWriteArrayList<>();
+    messaging.consumer(queue, Codec.text()).start(d -> handled.add(d.value()));
+
+    loseQueueAndExchange();
+
+    awaitRouted("new", handled);
+  }
+
   /** Closes a consumer that has received a message. */
   private void closeConsumerOf(String name) throws InterruptedException {
     try (var publisher = messaging.publisher(name, Codec.text()).open();

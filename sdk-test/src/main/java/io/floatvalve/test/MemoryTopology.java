@@ -27,8 +27,8 @@ final class MemoryTopology {
   private final Map<String, QueueDeclaration> queues = new HashMap<>();
   private final Map<String, ExchangeDeclaration> exchanges = new HashMap<>();
   private final Set<Binding> bindings = new LinkedHashSet<>();
-  // These queues have ended with their last consumer. If that is only suspended, it restores them
-  // with their bindings.
+  // These queues have ended with their last consumer. The next one restores them with their
+  // bindings.
   private final Set<String> autoDeleted = new HashSet<>();
 
   /** {@code lock} is the broker, so that no queue ends between routing and storing a message. */
@@ -103,9 +103,10 @@ final class MemoryTopology {
     }
   }
 
-  void forgetIfAutoDeleted(String name) {
+  void forgetIfTemporary(String name) {
     synchronized (lock) {
-      if (autoDeleted.contains(name)) {
+      QueueDeclaration queue = queues.get(name);
+      if (queue != null && queue.flags().temporary() && autoDeleted.contains(name)) {
         deleteQueue(name);
       }
     }

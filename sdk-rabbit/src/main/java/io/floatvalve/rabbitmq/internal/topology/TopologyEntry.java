@@ -107,6 +107,10 @@ abstract sealed class TopologyEntry {
       return declaration.name();
     }
 
+    boolean isTemporary() {
+      return declaration.flags().temporary();
+    }
+
     /** Returns the declaration if the queue had exactly its settings when it was last sent. */
     @Nullable QueueDeclaration matchingDeclaration() {
       return matches ? declaration : null;
