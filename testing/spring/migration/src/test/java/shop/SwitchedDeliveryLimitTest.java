@@ -78,6 +78,30 @@ final class SwitchedDeliveryLimitTest extends SwitchFixture {
     assertThat(client.count(queue + ".dead")).isZero();
   }
 
+  @Test
+  void policyThatIsSeenOnlyAfterTheStart_stillWins() throws Exception {
+    useQuorumQueue(Map.of());
+    AdminServer admin = closeLater(AdminServer.start());
+    admin.answer(503, "");
+    service(true)
+        .with("floatvalve.admin-uri=" + admin.url(), property("retry-delays=1ms"))
+        .start(queue, body -> failUntil(10, body));
+    assertThat(hasDeadLetterQueue()).isTrue();
+
+    admin.answer(200, "{\"effective_policy_definition\": {\"delivery-limit\": 1000000}}");
+
+    // The first messages can still reach the old consumer, which gives up after five attempts.
+    eventually()
+        .until(
+            () -> {
+              failures.set(0);
+              long dead = client.count(queue + ".dead");
+              client.send(queue, List.of("a"));
+              eventually().until(() -> !calls.isEmpty() || client.count(queue + ".dead") > dead);
+              return !calls.isEmpty();
+            });
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"classic", "high limit", "exchange", "policy", "property"})
   void listenerThatLosesNothing_getsNoFurtherQueue(String kind) throws Exception {

@@ -94,6 +94,27 @@ final class SwitchedLoginTest extends SwitchFixture {
     eventually().untilAsserted(() -> assertThat(Set.copyOf(calls).size()).isEqualTo(1_000));
   }
 
+  @Test
+  void listenerThatMayConfigureNothing_usesAnExistingDeadLetterQueue() throws Exception {
+    String user = queue;
+    addUser("secret", "^$");
+    queue =
+        client.declare(user + ".quorum", Map.of("x-queue-type", "quorum", "x-delivery-limit", 20));
+    String dead = client.declare(queue + ".dead", Map.of());
+    client.send(queue, List.of("a"));
+
+    service(true)
+        .with("spring.rabbitmq.username=" + user, "spring.rabbitmq.password=secret")
+        .with(property("retry-delays=1ms"))
+        .start(
+            queue,
+            body -> {
+              throw new IllegalStateException("planned failure of the listener");
+            });
+
+    assertThat(client.take(dead, 1)).containsExactly("a");
+  }
+
   @ParameterizedTest
   @CsvSource({"'[.]quorum$',.*", ".*,^$"})
   void listenerThatMayNotUseADeadLetterQueue_requeuesAsSpringDoes(String configure, String write)

@@ -74,9 +74,17 @@ public final class QueuePolicies {
                 "exclude the queue from the pattern of the policy or operator policy"));
   }
 
-  /** Returns whether the queue's policy has a key, from the last answer. Does not wait. */
+  /**
+   * Returns whether the queue's policy or arguments have a key, by the last answer. Does not wait.
+   */
   public boolean has(String queue, String key) {
-    return queues.of(queue).filter(last -> last.value().at(POLICY).at(key).exists()).isPresent();
+    return queues
+        .of(queue)
+        .map(last -> last.value())
+        .filter(
+            json ->
+                json.at(POLICY).at(key).exists() || json.at("arguments").at("x-" + key).exists())
+        .isPresent();
   }
 
   /** Returns a number of the queue's policy, from the last answer. Does not wait. */
