@@ -38,6 +38,46 @@ interface CallbackContract {
   }
 
   @Test
+  default void callbackThatClosesAConsumer_doesNotBlockTheFlushOfItsHandler(Fixture fixture)
+      throws Exception {
+    fixture.publish("m", 1);
+    fixture.consumerCloseTimeout(LIMIT.multipliedBy(2));
+    Publisher<byte[]> publisher = fixture.publisher().open();
+    CompletableFuture<Boolean> flushed = new CompletableFuture<>();
+    CountDownLatch handling = new CountDownLatch(1);
+    CountDownLatch closing = fixture.latch();
+    var consumer =
+        fixture
+            .consumer()
+            .concurrency(1)
+            .start(
+                delivery -> {
+                  handling.countDown();
+                  closing.await();
+                  flushed.complete(publisher.flush(LIMIT));
+                });
+    handling.await();
+
+    Thread test = Thread.currentThread();
+    CompletableFuture<Void> callback;
+    do { // If the confirm is early, the callback runs on this thread.
+      callback =
+          publisher
+              .publishAsync(Load.message("n"))
+              .thenRun(
+                  () -> {
+                    if (Thread.currentThread() != test) {
+                      closing.countDown();
+                      consumer.close();
+                    }
+                  });
+    } while (callback.isDone() && closing.getCount() > 0);
+
+    assertThat(flushed.join()).isTrue();
+    callback.join();
+  }
+
+  @Test
   default void exceptionInACallback_doesNotAffectOtherMessages(Fixture fixture) throws Exception {
     Publisher<byte[]> publisher = fixture.publisher().open();
     Load load = new Load();
