@@ -18,6 +18,7 @@ public final class RateLimitOnPulsar {
   public static void main(String[] args) {
     String uri = args.length > 0 ? args[0] : "pulsar://localhost:6650";
     try (var messaging = PulsarMessaging.create(uri)) {
+      messaging.declare("limited");
       publishAndPrintLatencies("without", messaging.publisher("limited", Codec.text()).open());
       publishAndPrintLatencies(
           "with",

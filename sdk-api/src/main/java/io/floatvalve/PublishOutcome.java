@@ -81,7 +81,10 @@ public sealed interface PublishOutcome {
     boolean mayBeStored();
   }
 
-  /** The broker could not route the message to any queue (RabbitMQ: {@code basic.return}). */
+  /**
+   * No queue is bound for the message (RabbitMQ: {@code basic.return}), or its Pulsar topic does
+   * not exist.
+   */
   record Returned(Message message, String detail) implements Unconfirmed {
     /** Returns {@link Kind#RETURNED}. */
     @Override
@@ -95,7 +98,7 @@ public sealed interface PublishOutcome {
       return Reason.NO_ROUTE;
     }
 
-    /** Returns false, because no queue is bound for the message. */
+    /** Returns false, because the queue or topic must be created or bound first. */
     @Override
     public boolean isRetryable() {
       return false;
@@ -184,7 +187,7 @@ public sealed interface PublishOutcome {
 
   /** Why a message was not confirmed. */
   enum Reason {
-    /** No queue is bound for the routing key. */
+    /** No queue is bound for the routing key, or the Pulsar topic does not exist. */
     NO_ROUTE,
     /**
      * The broker rejected the message, for example because the queue has reached its length limit.

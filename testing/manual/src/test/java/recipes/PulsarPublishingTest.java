@@ -32,15 +32,17 @@ final class PulsarPublishingTest {
     int limit = 2;
     List<String> countries = List.of("de", "fr", "it", "es", "pl");
     List<String> topics = countries.stream().map(each -> "orders-" + each).toList();
-    topics.forEach(node.rest()::createTopic);
-    topics.forEach(topic -> node.rest().createSubscription(topic, "s"));
     List<Order> sent = new ArrayList<>();
     try (var messaging = PulsarMessaging.create(node.serviceUrl());
         var plain = PulsarClient.builder().serviceUrl(node.serviceUrl()).build()) {
       var codec = JsonCodec.of(Order.class);
       var orders =
           new TopicPublishers<>(
-              limit, topic -> messaging.publisher(topic, codec).name("orders").open());
+              limit,
+              topic -> {
+                messaging.declareSubscription(topic, "billing");
+                return messaging.publisher(topic, codec).name("orders").open();
+              });
       List<CompletableFuture<PublishOutcome>> outcomes = new ArrayList<>();
 
       for (int i = 0; i < 3_000; i++) {
@@ -69,7 +71,8 @@ final class PulsarPublishingTest {
   @Test
   void evictedPublisher_finishesBeforeItsTopicGetsAnother(PulsarNode node) throws Exception {
     node.rest().createTopic("evicted");
-    node.rest().createSubscription("evicted", "s");
+    node.rest().createSubscription("evicted", "billing");
+    node.rest().createTopic("evicting");
     var sent = IntStream.range(0, 20).mapToObj(i -> new Order(Integer.toString(i), "de")).toList();
     try (var messaging = PulsarMessaging.create(node.serviceUrl());
         var plain = PulsarClient.builder().serviceUrl(node.serviceUrl()).build()) {
@@ -95,7 +98,7 @@ final class PulsarPublishingTest {
 
   private static void assertStored(PulsarClient plain, String topic, List<Order> orders)
       throws Exception {
-    try (var consumer = plain.newConsumer().topic(topic).subscriptionName("s").subscribe()) {
+    try (var consumer = plain.newConsumer().topic(topic).subscriptionName("billing").subscribe()) {
       for (Order each : orders) {
         assertThat(consumer.receive(1, TimeUnit.MINUTES).getData())
             .asString(StandardCharsets.UTF_8)
@@ -118,6 +121,7 @@ final class PulsarPublishingTest {
   @Test
   @SuppressWarnings("unchecked") // the only publisher bean takes orders
   void differentKeys_shareBatches_onlyWithTheOtherBatcher(PulsarNode node) {
+    List.of("archive", "by-key").forEach(node.rest()::createTopic);
     try (var service =
         SpringApplication.run(Archive.class, "--floatvalve.uri=" + node.serviceUrl())) {
       var messaging = service.getBean(PulsarMessaging.class);

@@ -142,6 +142,13 @@ public final class BrokerFixture implements AutoCloseable {
     return what + "-" + NAMES.incrementAndGet();
   }
 
+  /** Like {@link #topic}, but also creates it, because a publisher does not. */
+  static String newTopic(PulsarNode node, String what) {
+    String topic = topic(what);
+    node.rest().createTopic(topic);
+    return topic;
+  }
+
   static SubscriptionSettings subscription() {
     return subscription(settings -> {});
   }

@@ -163,6 +163,7 @@ final class ChangingAccessTest {
 
   @Test
   void denialOverHttp_isNamed() {
+    node.rest().createTopic(orders);
     try (var messaging = watch(BrokerFixture.builder(node.adminUrl()).token(this::token).build())) {
       messaging.publisher(orders, Codec.text()).open().publish("allowed");
 

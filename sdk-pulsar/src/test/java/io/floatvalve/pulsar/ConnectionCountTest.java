@@ -1,5 +1,6 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.pulsar.BrokerFixture.newTopic;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -50,12 +51,12 @@ final class ConnectionCountTest {
   @Test
   void closedAndRejectedPublishers_leaveTheirConnectionToTheNextTopic(PulsarNode node) {
     try (PulsarMessaging messaging = BrokerFixture.builder(node.serviceUrl()).build()) {
-      String kept = topic("kept");
+      String kept = newTopic(node, "kept");
       messaging.publisher(kept).open().publish(new byte[1]);
       var addresses = new HashSet<String>();
 
       for (int i = 0; i < 4; i++) {
-        String topic = topic("brief");
+        String topic = newTopic(node, "brief");
         try (var publisher = messaging.publisher(topic).open()) {
           publisher.publish(new byte[1]);
           addresses.add(addressOfProducer(node, topic));

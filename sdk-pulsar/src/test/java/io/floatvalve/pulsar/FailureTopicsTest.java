@@ -230,17 +230,18 @@ final class FailureTopicsTest {
     other.close();
   }
 
+  /** Without the permission to consume, nothing shows whether a subscription would keep it. */
   @Test
-  void preparedDeadLetterTopic_needsOnlyProducePermission() throws Exception {
+  void deadLetter_waitsForThePermissionToConsume() throws Exception {
     setPolicy("permissions/app", "[\"produce\"]");
     node.rest().createTopic(topic);
+    node.rest().createTopic(dead);
     node.rest().send("POST", path(topic) + "/permissions/app", "[\"consume\"]");
     sendAndReceive(consumer().deadLetter(dead).pull()).deadLetter("bad");
-    // In a topic that the producer creates, no subscription would keep the dead letter.
-    BrokerFixture.awaitFinding(messaging, "dead-letters-refused", dead, "Create the topic");
+    BrokerFixture.awaitFinding(messaging, "dead-letters-refused", dead, "also consume");
+    awaitBacklog(topic, 1);
 
-    node.rest().createTopic(dead);
-    node.rest().createSubscriptionFromFirst(dead, "s");
+    node.rest().send("POST", path(dead) + "/permissions/app", "[\"consume\"]");
 
     awaitBacklog(dead, 1);
     awaitBacklog(topic, 0);

@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
+import static io.floatvalve.pulsar.BrokerFixture.newTopic;
 import static io.floatvalve.pulsar.BrokerFixture.pulsarClient;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
@@ -96,8 +97,8 @@ final class FencingTest {
 
   @Test
   void afterAnOutage_onlyTheReplacedLeaderIsFenced(PulsarNode node) throws Exception {
-    String lost = topic("lost");
-    String kept = topic("kept");
+    String lost = newTopic(node, "lost");
+    String kept = newTopic(node, "kept");
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging messaging = messaging(proxy)) {
       Publisher<String> replaced = leader(messaging, lost, ProducerAccessMode.ExclusiveWithFencing);

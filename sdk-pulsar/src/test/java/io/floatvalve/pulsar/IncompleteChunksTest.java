@@ -10,6 +10,7 @@ import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
+import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -87,6 +88,31 @@ final class IncompleteChunksTest {
     }
 
     consume(List.of("-Xmx128m", "-Dclose=true"), topics);
+  }
+
+  @Test
+  void closedApplication_leavesNothingInTheHeap() throws Exception {
+    abandon(topic, 1);
+
+    WeakReference<Object> setting = readAndClose();
+
+    eventually()
+        .until(
+            () -> {
+              System.gc();
+              return setting.get() == null;
+            });
+  }
+
+  /** Returns an object that the consumer of Pulsar's client refers to. */
+  private WeakReference<Object> readAndClose() throws Exception {
+    String name = "consumer of " + topic;
+    try (var messaging = PulsarMessaging.create(node.serviceUrl())) {
+      var consumer = BrokerFixture.from(messaging, topic);
+      consumer.configureConsumer(settings -> settings.property("name", name));
+      readToTheEnd(consumer.ordered().pull());
+    }
+    return new WeakReference<>(name);
   }
 
   @Test

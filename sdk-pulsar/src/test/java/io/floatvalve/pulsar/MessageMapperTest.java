@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.from;
+import static io.floatvalve.pulsar.BrokerFixture.newTopic;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -123,7 +124,7 @@ final class MessageMapperTest {
   @Test
   void messageWithAnUnsupportedProperty_isNotSent(PulsarNode node) throws Exception {
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
-      Publisher<byte[]> publisher = messaging.publisher(topic("refused")).open();
+      Publisher<byte[]> publisher = messaging.publisher(newTopic(node, "refused")).open();
 
       NotSent refused =
           (NotSent)

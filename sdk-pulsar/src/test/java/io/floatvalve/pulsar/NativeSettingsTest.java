@@ -2,6 +2,7 @@ package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
+import static io.floatvalve.pulsar.BrokerFixture.newTopic;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
 import static io.floatvalve.testkit.Eventually.eventually;
@@ -33,7 +34,7 @@ final class NativeSettingsTest {
   /** Publishes with two alternating keys, and returns the order in the topic. */
   private static List<String> storedOrder(PulsarNode node, Consumer<ProducerBuilder<?>> settings)
       throws Exception {
-    String topic = topic("batches");
+    String topic = newTopic(node, "batches");
     try (PulsarMessaging messaging = messaging(node)) {
       var publisher = messaging.publisher(topic, Codec.text()).configureProducer(settings).open();
       eventually().until(() -> count(messaging, "publisher.disconnected") == 0);
@@ -46,27 +47,27 @@ final class NativeSettingsTest {
   }
 
   @Test
-  void loadConf_keepsBatchesByKey(PulsarNode node) throws Exception {
+  void loadConf_keepsTheOrderOfAllKeys(PulsarNode node) throws Exception {
     assertThat(storedOrder(node, producer -> producer.loadConf(BATCHES_OF_FOUR)))
-        .containsExactly("a1", "a2", "b1", "b2");
+        .containsExactly("a1", "b1", "a2", "b2");
   }
 
   @Test
-  void defaultBatcher_keepsTheOrderOfAllKeys(PulsarNode node) throws Exception {
+  void loadConf_keepsTheBatcherOfTheApplication(PulsarNode node) throws Exception {
     assertThat(
             storedOrder(
                 node,
                 producer ->
-                    producer.batcherBuilder(BatcherBuilder.DEFAULT).loadConf(BATCHES_OF_FOUR)))
-        .containsExactly("a1", "b1", "a2", "b2");
+                    producer.batcherBuilder(BatcherBuilder.KEY_BASED).loadConf(BATCHES_OF_FOUR)))
+        .containsExactly("a1", "a2", "b1", "b2");
     assertThat(
             storedOrder(
                 node,
                 producer ->
                     producer
                         .loadConf(BATCHES_OF_FOUR)
-                        .loadConf(Map.of("batcherBuilder", BatcherBuilder.DEFAULT))))
-        .containsExactly("a1", "b1", "a2", "b2");
+                        .loadConf(Map.of("batcherBuilder", BatcherBuilder.KEY_BASED))))
+        .containsExactly("a1", "a2", "b1", "b2");
   }
 
   @Test

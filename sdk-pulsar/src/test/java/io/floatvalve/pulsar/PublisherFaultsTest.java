@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static io.floatvalve.pulsar.BrokerFixture.newTopic;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
@@ -245,7 +246,7 @@ final class PublisherFaultsTest {
    */
   @Test
   void producerWithoutConfirms_isReplaced_andPublishingContinues(PulsarNode node) throws Exception {
-    String topic = topic("silent");
+    String topic = newTopic(node, "silent");
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
       Publisher<byte[]> publisher =
@@ -267,7 +268,7 @@ final class PublisherFaultsTest {
 
   @Test
   void unreachableBroker_leavesMessagesUnsent(PulsarNode node) throws Exception {
-    String topic = topic("unreachable");
+    String topic = newTopic(node, "unreachable");
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
       Publisher<byte[]> publisher = to(messaging, topic).open();
@@ -290,7 +291,7 @@ final class PublisherFaultsTest {
 
   @Test
   void terminatedTopic_isNamedAsTheReasonForUnsentMessages(PulsarNode node) throws Exception {
-    String topic = topic("terminated");
+    String topic = newTopic(node, "terminated");
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       Publisher<byte[]> publisher = to(messaging, topic).timeout(Duration.ofSeconds(10)).open();
       assertThat(outcome(publisher.publishAsync(text("0"))).kind()).isEqualTo(Kind.CONFIRMED);
@@ -310,7 +311,7 @@ final class PublisherFaultsTest {
 
   @Test
   void sharedProducer_continuesAfterTheExclusiveProducerIsClosed(PulsarNode node) throws Exception {
-    String topic = topic("fenced");
+    String topic = newTopic(node, "fenced");
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       Publisher<byte[]> publisher = to(messaging, topic).open();
       assertThat(outcome(publisher.publishAsync(text("0"))).kind()).isEqualTo(Kind.CONFIRMED);
@@ -374,7 +375,7 @@ final class PublisherFaultsTest {
 
   @Test
   void deletedTopic_isCreatedAgainByANewProducer(PulsarNode node) throws Exception {
-    String topic = topic("deleted");
+    String topic = newTopic(node, "deleted");
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       Publisher<byte[]> publisher = to(messaging, topic).timeout(TIMEOUT).open();
       assertThat(outcome(publisher.publishAsync(text("0"))).kind()).isEqualTo(Kind.CONFIRMED);

@@ -2,6 +2,7 @@ package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.from;
+import static io.floatvalve.pulsar.BrokerFixture.newTopic;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
@@ -100,12 +101,12 @@ final class PublisherIncidentsTest {
       assertThat(e).hasMessageContaining("409"); // it exists already
     }
     node.rest().send("POST", "namespaces/" + DEDUPLICATING + "/deduplication", "true");
-    return "persistent://" + DEDUPLICATING + "/" + topic(what);
+    return newTopic(node, "persistent://" + DEDUPLICATING + "/" + what);
   }
 
   @Test
   void messagePublishedAgainAfterATimeout_isStoredTwice(PulsarNode node) throws Exception {
-    String topic = topic("late-confirm");
+    String topic = newTopic(node, "late-confirm");
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
       Publisher<byte[]> publisher =
@@ -157,7 +158,7 @@ final class PublisherIncidentsTest {
 
   @Test
   void chunkedMessages_areRefused_whileTheSendQueueIsFull(PulsarNode node) throws Exception {
-    String topic = topic("send-queue");
+    String topic = newTopic(node, "send-queue");
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
       Publisher<byte[]> publisher =
@@ -196,7 +197,7 @@ final class PublisherIncidentsTest {
   @Test
   void tooLargeMessage_isNotSent_andOthersAreConfirmed(PulsarNode node) throws Exception {
     for (boolean batching : new boolean[] {true, false}) {
-      String topic = topic("large");
+      String topic = newTopic(node, "large");
       try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
         Publisher<byte[]> publisher =
             messaging.publisher(topic).configureProducer(p -> p.enableBatching(batching)).open();
@@ -306,7 +307,7 @@ final class PublisherIncidentsTest {
 
   @Test
   void close_sendsQueuedAndBatchedMessages(PulsarNode node) throws Exception {
-    String topic = topic("close");
+    String topic = newTopic(node, "close");
     List<CompletableFuture<PublishOutcome>> futures;
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       Publisher<byte[]> publisher =
@@ -324,7 +325,7 @@ final class PublisherIncidentsTest {
 
   @Test
   void delayOfZero_doesNotPreventBatching(PulsarNode node) throws Exception {
-    String topic = topic("delay");
+    String topic = newTopic(node, "delay");
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       Publisher<byte[]> publisher =
           messaging
@@ -359,7 +360,7 @@ final class PublisherIncidentsTest {
 
   @Test
   void blockingPublish_doesNotWaitForTheBatchingDelay(PulsarNode node) throws Exception {
-    String topic = topic("batching-delay");
+    String topic = newTopic(node, "batching-delay");
     Duration batchingDelay = Duration.ofMillis(100);
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       Publisher<byte[]> publisher =

@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static io.floatvalve.pulsar.BrokerFixture.newTopic;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
@@ -13,7 +14,6 @@ import io.floatvalve.Codec;
 import io.floatvalve.Health;
 import io.floatvalve.MessagingException;
 import io.floatvalve.PublishOutcome;
-import io.floatvalve.testkit.CapturedLog;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
@@ -327,7 +327,7 @@ final class PulsarMessagingTest {
 
   @Test
   void settingsOfPulsarsClient_areApplied_exceptReservedOnes(PulsarNode node) throws Exception {
-    String topic = topic("custom");
+    String topic = newTopic(node, "custom");
     try (PulsarMessaging messaging = messaging(node)) {
       var publisher =
           messaging
@@ -359,35 +359,6 @@ final class PulsarMessagingTest {
     assertThatThrownBy(() -> messaging.declare(topic("closed")))
         .isInstanceOf(MessagingException.class)
         .hasMessageContaining("closed");
-  }
-
-  /** The broker delays messages only for Shared and Key_Shared subscriptions. */
-  @Test
-  void delayOnAnOrderedSubscription_isIgnoredAndLogged(PulsarNode node) throws Exception {
-    String topic = topic("delayed");
-    Queue<String> handled = new ConcurrentLinkedQueue<>();
-    try (CapturedLog log = CapturedLog.start();
-        PulsarMessaging messaging = messaging(node)) {
-      var unused =
-          messaging
-              .consumer(topic, Codec.text())
-              .subscription("s")
-              .ordered()
-              .start(delivery -> handled.add(delivery.value()));
-      messaging
-          .publisher(topic, Codec.text())
-          .open()
-          .publish("later", properties -> properties.deliverAfter(Duration.ofHours(1)));
-
-      eventually().until(() -> handled.size() == 1);
-      eventually()
-          .untilAsserted(
-              () ->
-                  assertThat(log.text().lines())
-                      .anyMatch(
-                          line ->
-                              line.contains(topic) && line.contains("deliverAfter has no effect")));
-    }
   }
 
   @Test

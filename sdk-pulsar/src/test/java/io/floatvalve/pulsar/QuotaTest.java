@@ -2,6 +2,7 @@ package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.backlog;
+import static io.floatvalve.pulsar.BrokerFixture.newTopic;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
@@ -135,7 +136,9 @@ final class QuotaTest {
     try {
       Publisher<byte[]> throttled = messaging.publisher(topic).open();
       var others =
-          Stream.generate(() -> messaging.publisher(topic("other")).open()).limit(3).toList();
+          Stream.generate(() -> messaging.publisher(newTopic(node, "other")).open())
+              .limit(3)
+              .toList();
       throttled.publish(new byte[1_000_000]);
       var waiting = throttled.publishAsync(new byte[1]);
 

@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.floatvalve.Codec;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
+import io.floatvalve.PublishOutcome.Confirmed;
+import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.util.Queue;
@@ -38,14 +40,13 @@ final class RecreatedTopicTest {
       node.rest().deleteTopic(orders);
 
       BrokerFixture.awaitFinding(messaging, "not-connected", "reader", "Cannot consume");
-      BrokerFixture.awaitFinding(messaging, "not-connected", "writer", "Cannot publish");
+      eventually().until(() -> publisher.publishAsync("lost").join() instanceof Returned);
       assertThat(messaging.health().status()).isEqualTo(Health.Status.DOWN);
 
       node.rest().createPartitionedTopic(orders, 4);
 
       send(node, orders, 0, 1);
-      eventually().until(() -> messaging.health().status() == Health.Status.UP);
-      publisher.publish("1");
+      eventually().until(() -> publisher.publishAsync("1").join() instanceof Confirmed);
       eventually().untilAsserted(() -> assertThat(handled).containsOnly("0", "1"));
     }
   }

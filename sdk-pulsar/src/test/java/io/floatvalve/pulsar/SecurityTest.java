@@ -130,9 +130,15 @@ final class SecurityTest {
         });
   }
 
+  private static String newTopic(String what) {
+    String topic = topic(what);
+    node.rest().withToken(rootToken).createTopic(topic);
+    return topic;
+  }
+
   private static void assertAccepted(Access settings) throws Exception {
     try (PulsarMessaging messaging = settings.connect()) {
-      Publisher<byte[]> publisher = messaging.publisher(topic("secured")).open();
+      Publisher<byte[]> publisher = messaging.publisher(newTopic("secured")).open();
       PublishOutcome outcome =
           publisher
               .publishAsync(Message.of(new byte[10]))
@@ -333,7 +339,7 @@ final class SecurityTest {
   void token_isReadAgainForEachConnection() throws Exception {
     Path file =
         Files.writeString(folder.resolve("token"), PulsarTokens.issue("root", ONE_DAY) + "\n");
-    String topic = topic("rotated");
+    String topic = newTopic("rotated");
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging messaging =
             watch(BrokerFixture.builder(proxy).token(() -> read(file)).build())) {
@@ -457,7 +463,7 @@ final class SecurityTest {
                       return token;
                     })
                 .build()) {
-      Publisher<byte[]> publisher = messaging.publisher(topic("supplied")).open();
+      Publisher<byte[]> publisher = messaging.publisher(newTopic("supplied")).open();
       assertThat(confirmed(publisher)).isTrue();
       int before = calls.get();
 

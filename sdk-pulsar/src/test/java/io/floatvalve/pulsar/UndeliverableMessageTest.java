@@ -88,6 +88,8 @@ final class UndeliverableMessageTest {
       int partitions, ProducerAccessMode mode, Duration limit, PulsarNode node) {
     if (partitions > 0) {
       node.rest().createPartitionedTopic(topic, partitions);
+    } else {
+      node.rest().createTopic(topic);
     }
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {

@@ -32,6 +32,7 @@ final class PulsarDemo implements DemoBroker {
 
   @Override
   public Publisher<String> openPublisher() {
+    consuming.declareSubscription(TOPIC, "demo");
     return publishing.publisher(TOPIC, Codec.text()).open();
   }
 
@@ -63,7 +64,8 @@ final class PulsarDemo implements DemoBroker {
 
   @Override
   public String createQueue(String name) {
-    return TOPIC + "-" + name; // the first consumer creates it
+    consuming.declareSubscription(TOPIC + "-" + name, "demo");
+    return TOPIC + "-" + name;
   }
 
   @Override

@@ -34,7 +34,7 @@ final class CommonFindings {
             + (lastLoss.isEmpty() ? "connecting" : lastLoss),
         List.of("reconnected " + count(reopened, "time") + " before"),
         switch (kind) {
-          case NOT_FOUND ->
+          case NOT_FOUND, NO_ROUTE ->
               "create the missing queue, exchange or topic, or correct its name; Floatvalve"
                   + " keeps trying";
           case REFUSED ->

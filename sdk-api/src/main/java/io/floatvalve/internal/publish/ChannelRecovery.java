@@ -25,6 +25,10 @@ import java.util.function.Function;
  * publisher is closed. There are two exceptions. If the broker rejects the first channel while the
  * caller still waits, {@link #open} throws. And if another Pulsar producer takes over the topic
  * (fencing), no new channel is opened, and all queued and later messages fail.
+ *
+ * <p>Pulsar has no producer for a missing topic. Such a publisher counts as connected, as it does
+ * on RabbitMQ. It tries again only while messages wait, and each failed attempt returns those that
+ * were published before it began.
  */
 final class ChannelRecovery {
   private static final AtomicLong GENERATIONS = new AtomicLong();
@@ -41,12 +45,14 @@ final class ChannelRecovery {
   private final Function<PublisherChannel, PublishLink.Listener> listeners;
   private final SendQueueAdmission admission;
   private final OutcomeDecider decider;
+  private final FailFastRule failFast;
   private final Condition loss;
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
 
   // guarded by the publisher's lock
   private int attempt; // number of the next attempt; 0 after a channel has worked
   private String reported = ""; // the last failure for which an event was reported
+  private boolean awaitsMessage; // the topic is missing, and no attempt is running
 
   ChannelRecovery(
       PublisherContext context,
@@ -55,7 +61,8 @@ final class ChannelRecovery {
       Duration openTimeout,
       Function<PublisherChannel, PublishLink.Listener> listeners,
       SendQueueAdmission admission,
-      OutcomeDecider decider) {
+      OutcomeDecider decider,
+      FailFastRule failFast) {
     this.context = context;
     this.settings = context.settings();
     this.lock = context.lock();
@@ -66,6 +73,7 @@ final class ChannelRecovery {
     this.listeners = listeners;
     this.admission = admission;
     this.decider = decider;
+    this.failFast = failFast;
     this.loss = lock.plain().newCondition();
   }
 
@@ -83,6 +91,7 @@ final class ChannelRecovery {
   private void reopenChannel() {
     String failure;
     BrokerException.Kind rejected = null;
+    long began = System.nanoTime();
     try {
       long generation = GENERATIONS.incrementAndGet();
       if (connect(new PublisherChannel(generation, settings, lock, context.memory(), broker))) {
@@ -92,6 +101,10 @@ final class ChannelRecovery {
       }
       failure = "the channel was lost while it was opened";
     } catch (BrokerException e) {
+      if (e.kind() == BrokerException.Kind.NO_ROUTE) {
+        returnMessages(began, String.valueOf(e.getMessage()));
+        return;
+      }
       rejected = e.kind() == BrokerException.Kind.UNREACHABLE ? null : e.kind();
       if (e.isRefusal() && opened.completeExceptionally(e)) {
         return; // the thread that waits in `open` throws the exception
@@ -111,6 +124,7 @@ final class ChannelRecovery {
         return;
       }
       delay = Backoff.nanos(attempt++);
+      lock.changeState(PublisherState.Event.LOST);
       channels.recordFailure(failure, rejected);
       isNew = !failure.equals(reported);
       reported = failure;
@@ -122,6 +136,38 @@ final class ChannelRecovery {
       context.report(
           rejected != null ? Event.Type.REFUSED_BY_BROKER : Event.Type.CONNECTION_LOST,
           "cannot connect. Floatvalve keeps trying. Reason: " + failure);
+    }
+  }
+
+  private void returnMessages(long beganNanos, String detail) {
+    boolean wasConnected;
+    lock.lock();
+    try {
+      wasConnected = lock.state().sends() || lock.state() == PublisherState.CLOSED;
+      long now = System.nanoTime();
+      lock.changeState(PublisherState.Event.CONNECTED);
+      failFast.brokerAnswered(now);
+      decider.returnQueued(beganNanos, detail, now);
+      admission.wakeAll();
+      attempt = 0;
+      reported = "";
+      awaitsMessage = true;
+    } finally {
+      lock.unlock();
+    }
+    startup.brokerAnswered();
+    opened.complete(null);
+    if (!wasConnected) {
+      context.report(Event.Type.CONNECTED, "connected to " + broker.describe());
+    }
+  }
+
+  /** Looks for a missing topic again if a message waits for it. Called by the timer. */
+  void retryIfMessagesWait() {
+    assert lock.isHeld();
+    if (awaitsMessage && context.queue().first() != null) {
+      awaitsMessage = false;
+      context.threads().runInBackground(0, this::reopenChannel);
     }
   }
 

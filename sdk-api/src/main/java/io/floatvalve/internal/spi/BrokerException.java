@@ -17,6 +17,8 @@ public final class BrokerException extends MessagingException {
     REFUSED,
     /** A queue, exchange or topic does not exist. */
     NOT_FOUND,
+    /** A publisher cannot open a channel because its topic is missing, and returns its messages. */
+    NO_ROUTE,
     /** A queue or topic exists with different properties, or is used by an exclusive consumer. */
     CONFLICT,
     /** The settings can never work with this broker. */

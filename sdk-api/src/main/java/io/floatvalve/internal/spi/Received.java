@@ -67,6 +67,14 @@ public interface Received {
     return attempts() > 0 || outageFailure() != null;
   }
 
+  /**
+   * Returns when the {@code deliverAfter} of this message ends, in milliseconds since 1970. Returns
+   * 0 if it has none, or if the broker never delivers early.
+   */
+  default long dueMillis() {
+    return 0;
+  }
+
   /** Returns how long a retry must still wait, if the broker has delivered it early; else 0. */
   default long nanosUntilDue() {
     return 0;

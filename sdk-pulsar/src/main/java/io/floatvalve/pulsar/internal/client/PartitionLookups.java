@@ -26,7 +26,7 @@ public final class PartitionLookups {
   // Two threads can start a trial at the same moment, which only costs a request.
   private volatile CompletableFuture<Void> trial = CompletableFuture.completedFuture(null);
 
-  public boolean isUnanswered(String topic) {
+  boolean isUnanswered(String topic) {
     return unanswered.contains(topic);
   }
 

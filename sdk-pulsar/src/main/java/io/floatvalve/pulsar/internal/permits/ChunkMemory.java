@@ -47,9 +47,6 @@ final class ChunkMemory {
             .sorted(Comparator.comparingLong(IncompleteMessages::bytes).reversed())
             .toList();
     for (IncompleteMessages each : largestFirst) {
-      each.dropAllIfClosed();
-    }
-    for (IncompleteMessages each : largestFirst) {
       for (int left = each.size(); left > ALWAYS_KEPT && isExceeded(); left--) {
         each.dropOldest();
       }

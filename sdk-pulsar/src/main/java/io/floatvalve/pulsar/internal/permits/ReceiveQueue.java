@@ -65,6 +65,9 @@ public sealed interface ReceiveQueue permits ResizableReceiveQueue, FixedReceive
     return false;
   }
 
+  /** Frees the chunks that have arrived. The consumer must be closed, so that no others follow. */
+  default void dropIncompleteMessages() {}
+
   /** Replaces the permits of the chunks that Pulsar's client has discarded, if it shows them. */
   default void replacePermitsOfChunks(long nowNanos) {}
 

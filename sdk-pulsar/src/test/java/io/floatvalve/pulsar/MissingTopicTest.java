@@ -1,0 +1,137 @@
+package io.floatvalve.pulsar;
+
+import static io.floatvalve.pulsar.BrokerFixture.backlog;
+import static io.floatvalve.pulsar.BrokerFixture.messaging;
+import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.Readings.findings;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.Codec;
+import io.floatvalve.PublishOutcome;
+import io.floatvalve.PublishOutcome.Kind;
+import io.floatvalve.Publisher;
+import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarFrame;
+import io.floatvalve.testkit.PulsarNode;
+import io.floatvalve.testkit.PulsarTap;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A publisher creates no topic, because one without a subscription would keep no message. */
+@NeedsPulsar
+final class MissingTopicTest {
+  private final String topic = topic("missing");
+  private final PulsarNode node;
+
+  MissingTopicTest(PulsarNode node) {
+    this.node = node;
+  }
+
+  private static PublishOutcome publish(Publisher<String> publisher) {
+    return publisher.publishAsync("order").join();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void messages_areReturned_andNoTopicIsCreated(boolean overHttp) {
+    try (var messaging =
+        BrokerFixture.builder(overHttp ? node.adminUrl() : node.serviceUrl()).build()) {
+      var publisher = messaging.publisher(topic, Codec.text()).open();
+      assertThat(findings(messaging)).isEmpty();
+
+      var outcomes = IntStream.range(0, 20_000).mapToObj(i -> publisher.publishAsync("order"));
+
+      assertThat(outcomes.toList())
+          .allSatisfy(each -> assertThat(each.join().kind()).isEqualTo(Kind.RETURNED));
+      assertThat(publish(publisher).toString()).contains(topic, "declareSubscription");
+      assertThat(findings(messaging)).containsExactly("messages-not-confirmed");
+      assertThat(node.rest().send("GET", "persistent/public/default", "")).doesNotContain(topic);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void topicOfAnotherService_isFound(boolean partitioned) {
+    try (var messaging = messaging(node)) {
+      var publisher = messaging.publisher(topic, Codec.text()).open();
+      assertThat(publish(publisher).kind()).isEqualTo(Kind.RETURNED);
+
+      if (partitioned) {
+        node.rest().createPartitionedTopic(topic, 3);
+      } else {
+        node.rest().createTopic(topic);
+      }
+
+      eventually().until(() -> publish(publisher).kind() == Kind.CONFIRMED);
+    }
+  }
+
+  @Test
+  void topicThatIsCreatedAfterOpen_getsTheFirstMessage() {
+    try (var messaging = messaging(node)) {
+      var publisher = messaging.publisher(topic, Codec.text()).open();
+      node.rest().createTopic(topic);
+
+      assertThat(publish(publisher).kind()).isEqualTo(Kind.CONFIRMED);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void ownSubscription_getsTheNextMessage(boolean declared) {
+    try (var messaging = messaging(node)) {
+      var publisher = messaging.publisher(topic, Codec.text()).open();
+      assertThat(publish(publisher).kind()).isEqualTo(Kind.RETURNED);
+
+      if (declared) {
+        messaging.declareSubscription(topic, "s");
+      } else {
+        var unused = BrokerFixture.from(messaging, topic).pull();
+      }
+
+      assertThat(publish(publisher).kind()).isEqualTo(Kind.CONFIRMED);
+      assertThat(backlog(node, topic)).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void manyMessages_causeOneLookupASecond() throws Exception {
+    PulsarTap tap = new PulsarTap();
+    try (FaultProxy proxy = node.openProxy().tap(tap);
+        var messaging = messaging(proxy)) {
+      var publisher = messaging.publisher(topic, Codec.text()).open();
+      tap.clear();
+      long start = System.nanoTime();
+
+      for (int i = 0; i < 100; i++) {
+        assertThat(publish(publisher).kind()).isEqualTo(Kind.RETURNED);
+      }
+
+      long seconds = Duration.ofNanos(System.nanoTime() - start).toSeconds();
+      assertThat(tap.frames(PulsarFrame.Other.class))
+          .filteredOn(each -> each.name().equals("PARTITIONED_METADATA"))
+          .hasSizeBetween(1, (int) seconds + 2);
+    }
+  }
+
+  @Test
+  void outage_isNoMissingTopic() throws Exception {
+    try (FaultProxy proxy = node.openProxy();
+        var messaging = messaging(proxy)) {
+      var publisher = messaging.publisher(topic, Codec.text()).open();
+      proxy.refuse().cut(FaultProxy.Cut.RESET);
+
+      var outcome = publisher.publishAsync("order");
+      node.rest().createTopic(topic);
+      eventually().during(Duration.ofSeconds(2)).until(() -> !outcome.isDone());
+      proxy.accept();
+
+      assertThat(outcome.join().kind()).isEqualTo(Kind.CONFIRMED);
+    }
+  }
+}
