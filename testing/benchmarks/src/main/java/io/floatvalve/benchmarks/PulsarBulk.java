@@ -2,11 +2,12 @@ package io.floatvalve.benchmarks;
 
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
-import io.floatvalve.benchmarks.library.FloatvalveLibrary;
 import io.floatvalve.benchmarks.library.SpringPulsar;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.testkit.PulsarNode;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -26,26 +27,28 @@ import org.springframework.pulsar.core.PulsarTemplate;
 /** Compares ways to publish many messages to Pulsar. */
 final class PulsarBulk implements AutoCloseable {
   private static final int LIST = 20_000;
-  private static final int PACED_SECONDS = 2;
+  private static final String UNBATCHED = "Pulsar's client without batches";
   private static final String LARGE_BATCHES = "Floatvalve, large batches";
   private static final List<String> KEYS =
       IntStream.range(0, LIST).mapToObj(i -> "key-" + i).toList();
 
   private enum Case {
-    BATCHES("`publishAll` of 20,000 × 1 KB", 1_024, 1),
-    NO_BATCHES("`publishAll` of 20,000 × 1 KB, without batches", 1_024, 1),
-    FEW_KEYS("`publishAsync` of 20,000 × 100 B with 10 keys", 100, 10),
-    MANY_KEYS("`publishAsync` of 20,000 × 300 B with 100 keys", 300, 100),
-    DIFFERENT_KEYS("`publishAsync` of 20,000 × 300 B with all different keys", 300, LIST);
+    BATCHES("`publishAll` of 20,000 × 1 KB", 1_024, 1, 1),
+    NO_BATCHES("`publishAll` of 20,000 × 1 KB, without batches", 1_024, 1, 1),
+    FEW_KEYS("`publishAsync` of 20,000 × 100 B with 10 alternating keys", 100, 10, 1),
+    RUNS("`publishAsync` of 20,000 × 100 B with runs of 100 for each key", 100, 10, 100),
+    DIFFERENT_KEYS("`publishAsync` of 20,000 × 300 B with all different keys", 300, LIST, 1);
 
     final String title;
     final int bytes;
     final int keys;
+    final int run;
 
-    Case(String title, int bytes, int keys) {
+    Case(String title, int bytes, int keys, int run) {
       this.title = title;
       this.bytes = bytes;
       this.keys = keys;
+      this.run = run;
     }
 
     boolean setsKeys() {
@@ -54,9 +57,6 @@ final class PulsarBulk implements AutoCloseable {
 
     void configure(ProducerBuilder<?> producer) {
       producer.enableBatching(this != NO_BATCHES);
-      if (setsKeys()) {
-        producer.batcherBuilder(BatcherBuilder.KEY_BASED);
-      }
     }
   }
 
@@ -86,46 +86,80 @@ final class PulsarBulk implements AutoCloseable {
         report,
         Case.BATCHES,
         peers(Case.BATCHES)
-            .add(
-                "Pulsar's client, `KEY_BASED`, copied payloads",
-                plain(
-                    Case.BATCHES,
-                    (producer, payload, key) -> producer.sendAsync(payload.clone()),
-                    producer -> producer.batcherBuilder(BatcherBuilder.KEY_BASED)))
-            .add(
-                "Floatvalve, `BatcherBuilder.DEFAULT`",
-                floatvalve(
-                    Case.BATCHES, producer -> producer.batcherBuilder(BatcherBuilder.DEFAULT)))
+            .add("a minimal wrapper", plain(Case.BATCHES, this::sendWrapped))
             .add(LARGE_BATCHES, floatvalve(Case.BATCHES, PulsarBulk::largeBatches)));
     if (options.extraCases()) {
       measureLists(report, Case.NO_BATCHES, peers(Case.NO_BATCHES));
     }
-    measureLists(
-        report,
-        Case.FEW_KEYS,
-        batchers(Case.FEW_KEYS)
-            .add("spring-pulsar, `KEY_BASED`", spring(Case.FEW_KEYS))
-            .add("a minimal wrapper, `KEY_BASED`", plain(Case.FEW_KEYS, this::sendWrapped)));
-    measureLists(
-        report,
-        Case.MANY_KEYS,
-        batchers(Case.MANY_KEYS)
-            .add(LARGE_BATCHES, floatvalve(Case.MANY_KEYS, PulsarBulk::largeBatches)));
-    measureLists(report, Case.DIFFERENT_KEYS, batchers(Case.DIFFERENT_KEYS));
+    for (Case each : List.of(Case.FEW_KEYS, Case.RUNS, Case.DIFFERENT_KEYS)) {
+      measureLists(report, each, batchers(each));
+    }
+    measureBothSides(report, Case.FEW_KEYS);
     options.measure(
         report,
         "Pulsar: `publish` of 1 KB from 64 threads",
         new Comparison<BulkSender>("Pulsar's client", this::sendOnAllThreads)
             .add("Floatvalve", this::publishOnAllThreads),
         sender -> run(sender, 1, 1_024));
-    if (options.extraCases()) {
-      options.measure(
-          report,
-          "Pulsar: " + Report.Case.LATENCY.title + " with 100 keys",
-          new Comparison<Consumer<ProducerBuilder<?>>>("Floatvalve", producer -> {})
-              .add(LARGE_BATCHES, PulsarBulk::largeBatches),
-          this::runPaced);
+  }
+
+  /** A message that is not in a batch also costs the broker and the consumer more. */
+  private void measureBothSides(Report report, Case what) throws Exception {
+    Send send = PulsarBulk::sendWithKey;
+    options.measure(
+        report,
+        "Pulsar: publishing and consuming 20,000 × 100 B with 10 alternating keys",
+        new Comparison<BulkSender>("Pulsar's client", withConsumer(plain(what, send)))
+            .addSecondReference(
+                UNBATCHED, withConsumer(plain(what, send, Case.NO_BATCHES::configure)))
+            .add("Floatvalve, `KEY_BASED`", withConsumer(floatvalve(what, PulsarBulk::byKey)))
+            .add("Floatvalve", withConsumer(floatvalve(what, what::configure))),
+        sender -> run(sender, LIST, what.bytes));
+  }
+
+  /** Lets each list wait until Pulsar's own consumer has received the one before it. */
+  private BulkSender withConsumer(BulkSender sender) {
+    return (topic, lists) -> {
+      try (var consumer = client.newConsumer().topic(topic).subscriptionName("s").subscribe()) {
+        Iterator<List<byte[]>> all = lists.iterator();
+        sender.publish(topic, () -> new Consuming(all, consumer));
+      }
+    };
+  }
+
+  private static final class Consuming implements Iterator<List<byte[]>> {
+    private final Iterator<List<byte[]>> lists;
+    private final org.apache.pulsar.client.api.Consumer<byte[]> consumer;
+    private int published;
+
+    Consuming(
+        Iterator<List<byte[]>> lists, org.apache.pulsar.client.api.Consumer<byte[]> consumer) {
+      this.lists = lists;
+      this.consumer = consumer;
     }
+
+    @Override
+    public boolean hasNext() {
+      try {
+        for (; published > 0; published--) {
+          var unused = consumer.acknowledgeAsync(consumer.receive());
+        }
+      } catch (PulsarClientException e) {
+        throw new UncheckedIOException(e);
+      }
+      return lists.hasNext();
+    }
+
+    @Override
+    public List<byte[]> next() {
+      List<byte[]> list = lists.next();
+      published = list.size();
+      return list;
+    }
+  }
+
+  private static void byKey(ProducerBuilder<?> producer) {
+    producer.batcherBuilder(BatcherBuilder.KEY_BASED);
   }
 
   private static void largeBatches(ProducerBuilder<?> producer) {
@@ -135,36 +169,22 @@ final class PulsarBulk implements AutoCloseable {
         .batchingMaxMessages(4_000);
   }
 
-  private Progress runPaced(Consumer<ProducerBuilder<?>> settings) throws InterruptedException {
-    String topic = "bulk-" + topics++;
-    node.rest().createTopic(topic);
-    byte[] payload = new byte[Case.MANY_KEYS.bytes];
-    try (Publisher<byte[]> publisher =
-        messaging.publisher(topic).configureProducer(settings).open()) {
-      Progress progress = new Progress(Report.PACED_RATE * PACED_SECONDS, Report.PACED_RATE);
-      FloatvalveLibrary.publishEach(
-          progress,
-          i ->
-              publisher.publishAsync(
-                  payload, message -> message.key(KEYS.get(i % Case.MANY_KEYS.keys))));
-      return progress;
-    }
-  }
-
   private Comparison<BulkSender> peers(Case what) {
     Send send = (producer, payload, key) -> producer.sendAsync(payload);
     return new Comparison<BulkSender>("Pulsar's client", plain(what, send))
         .add("spring-pulsar", spring(what));
   }
 
-  /** Each library also runs with the batcher that is the default of the other one. */
+  /** Only without batches does Pulsar's client keep the same orders as Floatvalve. */
   private Comparison<BulkSender> batchers(Case what) {
     Send send = PulsarBulk::sendWithKey;
-    return new Comparison<BulkSender>("Pulsar's client", plain(what, send, producer -> {}))
-        .addSecondReference("Pulsar's client, `KEY_BASED`", plain(what, send))
+    return new Comparison<BulkSender>("Pulsar's client", plain(what, send))
+        .addSecondReference(UNBATCHED, plain(what, send, Case.NO_BATCHES::configure))
+        .add("Pulsar's client, `KEY_BASED`", plain(what, send, PulsarBulk::byKey))
         .add(
-            "Floatvalve, `BatcherBuilder.DEFAULT`",
-            floatvalve(what, producer -> producer.batcherBuilder(BatcherBuilder.DEFAULT)));
+            "Floatvalve, `DEFAULT`",
+            floatvalve(what, producer -> producer.batcherBuilder(BatcherBuilder.DEFAULT)))
+        .add("Floatvalve, `KEY_BASED`", floatvalve(what, PulsarBulk::byKey));
   }
 
   private void measureLists(Report report, Case what, Comparison<BulkSender> others)
@@ -188,7 +208,7 @@ final class PulsarBulk implements AutoCloseable {
       Case what, List<byte[]> list, BiFunction<byte[], String, CompletableFuture<R>> send) {
     List<CompletableFuture<R>> answers = new ArrayList<>(list.size());
     for (byte[] payload : list) {
-      answers.add(send.apply(payload, KEYS.get(answers.size() % what.keys)));
+      answers.add(send.apply(payload, KEYS.get(answers.size() / what.run % what.keys)));
     }
     return answers;
   }
@@ -204,7 +224,8 @@ final class PulsarBulk implements AutoCloseable {
     long start = System.nanoTime();
     CompletableFuture<MessageId> own = new CompletableFuture<>();
     var unused =
-        sendWithKey(producer, payload.clone(), key)
+        producer
+            .sendAsync(payload.clone())
             .whenComplete(
                 (id, error) -> {
                   latencies.recordValue((System.nanoTime() - start) / 1_000);
@@ -243,18 +264,7 @@ final class PulsarBulk implements AutoCloseable {
       PulsarTemplate<byte[]> template = new PulsarTemplate<>(producers);
       try {
         for (List<byte[]> list : lists) {
-          sendEach(
-                  what,
-                  list,
-                  (payload, key) ->
-                      what.setsKeys()
-                          ? template
-                              .newMessage(payload)
-                              .withTopic(topic)
-                              .withSchema(Schema.BYTES)
-                              .withMessageCustomizer(message -> message.key(key))
-                              .sendAsync()
-                          : template.sendAsync(topic, payload, Schema.BYTES))
+          sendEach(what, list, (payload, key) -> template.sendAsync(topic, payload, Schema.BYTES))
               .forEach(CompletableFuture::join);
         }
       } finally {
