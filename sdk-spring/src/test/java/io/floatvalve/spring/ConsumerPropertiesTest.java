@@ -73,7 +73,7 @@ final class ConsumerPropertiesTest {
   @Test
   void ordered_letsNoMessagePassAFailedOne() {
     run(
-        List.of("ordered=true", "retry-delays=100ms"),
+        List.of("ordered=true", "assume-single-consumer=true", "retry-delays=100ms"),
         messaging -> {
           consume(messaging, attempt -> attempt < 3);
           assertHandled("a1", "a2", "b1");
@@ -99,7 +99,7 @@ final class ConsumerPropertiesTest {
   @Test
   void orderedByKey_letsOnlyOtherKeysPass() {
     run(
-        List.of("ordered-by-key=true", "retry-delays=100ms"),
+        List.of("ordered-by-key=true", "assume-single-consumer=true", "retry-delays=100ms"),
         messaging -> {
           consume(messaging, attempt -> attempt < 3 || !handled.contains("b1"));
           assertHandled("b1", "a1", "a2");
