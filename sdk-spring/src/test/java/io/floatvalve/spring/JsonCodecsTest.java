@@ -233,7 +233,8 @@ final class JsonCodecsTest {
 
     assertThat(codec.decode(event(null, "colleague.JsonCodecsTest$Paid"))).isEqualTo(new Paid("1"));
     assertThatThrownBy(() -> codec.decode(event(null, "shop.Payout$Paid")))
-        .hasMessageContaining("'shop.Payout$Paid'");
+        .hasMessageContaining("__TypeId__ names none of them")
+        .hasMessageNotContaining("Payout");
   }
 
   @ParameterizedTest
@@ -254,9 +255,11 @@ final class JsonCodecsTest {
     assertThatThrownBy(() -> codec.decode(event(null, null)))
         .hasMessageContainingAll("its type is missing", "[Lost, Paid, Signal]");
     assertThatThrownBy(() -> codec.decode(event("refund.Paid", null)))
-        .hasMessageContaining("'refund.Paid'");
+        .hasMessageContaining("its type names none of them")
+        .hasMessageNotContaining("refund");
     assertThatThrownBy(() -> codec.decode(event("Paid", "shop.Lost")))
-        .hasMessageContainingAll("'Paid'", "'shop.Lost'");
+        .hasMessageContainingAll("its type names Paid", "__TypeId__ names Lost")
+        .hasMessageNotContaining("shop.");
   }
 
   @ParameterizedTest

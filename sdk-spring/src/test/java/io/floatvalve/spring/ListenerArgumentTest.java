@@ -166,7 +166,11 @@ final class ListenerArgumentTest {
     String stranger = getClass().getName() + "$Stranger";
 
     assertThat(send(jackson, "events", stranger, "{}")).isEmpty();
-    assertThat(reasons()).singleElement().asString().contains(stranger, "permitted", "[Parcel]");
+    assertThat(reasons())
+        .singleElement()
+        .asString()
+        .contains("__TypeId__ names none of them", "permitted", "[Parcel]")
+        .doesNotContain("Stranger");
     assertThat(LOADED).isFalse();
   }
 
