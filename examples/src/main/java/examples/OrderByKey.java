@@ -3,6 +3,7 @@ package examples;
 import io.floatvalve.Message;
 import io.floatvalve.jackson.JsonCodec;
 import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.rabbitmq.RabbitQueue;
 import java.util.concurrent.CountDownLatch;
 
 /**
@@ -15,7 +16,7 @@ public final class OrderByKey {
     String uri = args.length > 0 ? args[0] : "amqp://localhost";
     var done = new CountDownLatch(9);
     try (var messaging = RabbitMessaging.create(uri)) {
-      messaging.declare("bookings");
+      messaging.declare(RabbitQueue.quorum("bookings").singleActiveConsumer());
       var bookings = messaging.publisher("bookings", JsonCodec.of(Booking.class)).open();
       for (int number = 1; number <= 3; number++) {
         for (var account : new String[] {"Ada", "Grace", "Edsger"}) {
