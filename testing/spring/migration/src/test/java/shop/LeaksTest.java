@@ -151,6 +151,7 @@ final class LeaksTest {
     service.with("floatvalve.consumers.%sswitched.dead-letter=%1$sdead".formatted(prefix));
     service.with(
         "floatvalve.consumers." + prefix + "switched.no-retry-on=java.lang.NumberFormatException");
+    service.with("floatvalve.consumers.hanging.assume-single-consumer=true");
     service.customize(LeaksTest::wrapLikeARecoverer);
     service.withBean(SwitchedListeners.class, SwitchedListeners::new);
     service.withBean(MessageConverter.class, JsonConverter::withOwnMapper);
