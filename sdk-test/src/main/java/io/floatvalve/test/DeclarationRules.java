@@ -21,13 +21,7 @@ final class DeclarationRules {
 
   /** Arguments of queues with which a broker would deliver other messages than memory does. */
   private static final List<String> WITHOUT_EFFECT =
-      List.of(
-          "x-expires",
-          "x-max-length",
-          "x-max-length-bytes",
-          "x-max-priority",
-          "x-message-ttl",
-          "x-single-active-consumer");
+      List.of("x-expires", "x-max-length", "x-max-length-bytes", "x-max-priority", "x-message-ttl");
 
   private DeclarationRules() {}
 

@@ -11,6 +11,7 @@ import io.floatvalve.Health;
 import io.floatvalve.Message;
 import io.floatvalve.MessagingException;
 import io.floatvalve.PublishOutcome.Kind;
+import io.floatvalve.PullConsumer;
 import io.floatvalve.rabbitmq.RabbitExchange;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.rabbitmq.RabbitQueue;
@@ -409,6 +410,35 @@ abstract class RabbitContract {
     for (var each : consumers.entrySet()) {
       publish("", each.getKey());
       assertThat(each.getValue().ordered().pull().poll(LIMIT)).isNotNull();
+    }
+  }
+
+  @Test
+  void singleActiveConsumer_receivesEveryMessage_untilTheStandbyTakesOverInOrder()
+      throws Exception {
+    String single = queue + ".single";
+    messaging.declare(RabbitQueue.quorum(single).singleActiveConsumer());
+    var publisher = messaging.publisher(single, Codec.text()).open();
+    var active = messaging.consumer(single, Codec.text()).ordered().prefetch(3).pull();
+    publisher.publish("0");
+    assertReceives(active, 0, 1); // so it has subscribed before the standby
+    var standby = messaging.consumer(single, Codec.text()).ordered().prefetch(20).pull();
+
+    IntStream.range(1, 20).forEach(i -> publisher.publish("" + i));
+
+    assertReceives(active, 1, 10);
+    assertThat(active.poll(LIMIT)).isNotNull(); // stays unacknowledged
+    assertThat(standby.poll(Duration.ZERO)).isNull();
+    active.close();
+    assertReceives(standby, 10, 20);
+  }
+
+  private static void assertReceives(PullConsumer<String> consumer, int from, int to)
+      throws InterruptedException {
+    for (int i = from; i < to; i++) {
+      var delivery = Objects.requireNonNull(consumer.poll(LIMIT), "no message has arrived");
+      assertThat(delivery.value()).isEqualTo("" + i);
+      delivery.ack();
     }
   }
 
