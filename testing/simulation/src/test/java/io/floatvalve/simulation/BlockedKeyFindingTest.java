@@ -47,6 +47,7 @@ final class BlockedKeyFindingTest {
             "Key: customer-100\n",
             "attempt 3 failed for ",
             "the last error: java.lang.ArithmeticException",
+            "the exception of the handler or the codec",
             "set deadLetter")
         .doesNotContain("secret");
     assertThat(firstFindings(100)).containsOnly(BLOCKED);
