@@ -107,6 +107,7 @@ final class LeaksTest {
     void sealed(PaymentEvent event) {}
 
     @FloatvalveListener("${prefix}text")
+    @SuppressWarnings("DoNotCallSuggester") // only the container calls it
     void text(Delivery<String> delivery) {
       throw new IllegalStateException(OWN_TEXT + " for " + delivery + " " + delivery.message());
     }
@@ -121,6 +122,7 @@ final class LeaksTest {
 
   static final class SwitchedListeners {
     @RabbitListener(queues = "${prefix}switched")
+    @SuppressWarnings("DoNotCallSuggester") // only the container calls it
     void handle(@Valid @Payload Payment payment, @Header("count") int count) {
       throw new IllegalStateException(OWN_TEXT);
     }
