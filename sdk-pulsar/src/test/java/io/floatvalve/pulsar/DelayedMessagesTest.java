@@ -6,7 +6,6 @@ import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.findings;
 import static io.floatvalve.testkit.Readings.metric;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
@@ -61,7 +60,7 @@ final class DelayedMessagesTest {
 
   @ParameterizedTest
   @EnumSource(Ordering.class)
-  void message_isNeverEarly_andLetsOthersPass(Ordering ordering) {
+  void message_waits_andLetsOthersPass(Ordering ordering) {
     AtomicLong handledMillis = new AtomicLong();
     try (var messaging = messaging(node)) {
       var publisher = publisher(messaging);
@@ -84,37 +83,28 @@ final class DelayedMessagesTest {
 
       eventually().until(() -> handled.size() == 2 && backlog(node, topic) == 1);
       assertThat(handled).containsExactlyInAnyOrder("now", "soon");
-      assertThat(handledMillis.get() - publishedMillis).isGreaterThan(SHORT.toMillis() - 100);
+      // The broker looks for due messages once a second, and delivers them up to that much early.
+      long early = ordering == Ordering.TOTAL ? 0 : 1_000;
+      assertThat(handledMillis.get() - publishedMillis)
+          .isGreaterThanOrEqualTo(SHORT.toMillis() - early);
     }
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"single", "batch", "fixed prefetch", "pull"})
-  void equalTimes_keepTheirOrder(String how) throws Exception {
+  @ValueSource(strings = {"single", "batch", "fixed prefetch", "pull", "by key"})
+  void equalDelays_keepTheirOrder(String how) throws Exception {
     List<String> texts = IntStream.range(0, 2_000).mapToObj(Integer::toString).toList();
-    try (var messaging = messaging(node);
-        var plain =
-            BrokerFixture.pulsarClient(node)
-                .newProducer()
-                .topic(topic)
-                .enableBatching(false)
-                .create()) {
-      publisher(messaging).publish("late", message -> message.deliverAfter(LONG));
-      String due = Long.toString(System.currentTimeMillis() + SHORT.toMillis());
-      for (String each : texts) {
-        var unused =
-            plain
-                .newMessage()
-                .property("floatvalve-deliver-at", due)
-                .value(each.getBytes(UTF_8))
-                .sendAsync();
-      }
+    try (var messaging = messaging(node)) {
+      var publisher = publisher(messaging);
+      publish(publisher, "late", LONG);
+      texts.forEach(each -> publish(publisher, each, SHORT));
       var consumer = consumer(messaging).ordered();
 
       switch (how) {
         case "single" -> consumer.start(this::record);
         case "batch" ->
             consumer.startBatch(50, Duration.ofMillis(10), batch -> batch.forEach(this::record));
+        case "by key" -> consumer(messaging).orderedBy(Message::key).start(this::record);
         case "fixed prefetch" -> consumer.prefetch(1).start(this::record);
         default -> {
           var pulled = consumer.pull();
@@ -163,6 +153,27 @@ final class DelayedMessagesTest {
           .during(Duration.ofSeconds(6))
           .untilAsserted(
               () -> assertThat(findings(messaging)).containsExactly("delayed-messages-waiting"));
+    }
+  }
+
+  @Test
+  void fullConsumer_dropsTheMessagesOfAPartitionThatItLoses() {
+    node.rest().createPartitionedTopic(topic, 2);
+    try (var first = messaging(node);
+        var second = messaging(node)) {
+      var publisher = publisher(first);
+      consumer(first).ordered().memoryLimit(1 << 20).start(this::record);
+      // These two keys have different partitions. Together, their messages exceed the limit.
+      for (int i = 0; i < 140; i++) {
+        String key = Integer.toString(i % 2);
+        publisher.publish("x".repeat(10_000), message -> message.key(key).deliverAfter(LONG));
+      }
+      BrokerFixture.awaitFinding(first, "delayed-messages-waiting", "deliverAfter");
+      List.of("0", "1").forEach(key -> publisher.publish(key, message -> message.key(key)));
+
+      consumer(second).ordered().memoryLimit(1 << 20).start(this::record);
+
+      eventually().untilAsserted(() -> assertThat(handled).contains("0", "1"));
     }
   }
 

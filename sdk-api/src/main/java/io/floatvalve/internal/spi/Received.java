@@ -69,7 +69,7 @@ public interface Received {
 
   /**
    * Returns when the {@code deliverAfter} of this message ends, in milliseconds since 1970. Returns
-   * 0 if it has none, or if the broker never delivers early.
+   * 0 if it has none, or if the broker has held it back.
    */
   default long dueMillis() {
     return 0;

@@ -24,9 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the messages that arrive before the end of their {@code deliverAfter}, while later ones
- * pass. Pulsar delivers such a message up to a second early, and to an Exclusive or Failover
- * subscription at once. They start in the order of their times, and with equal times in the order
- * of their arrival.
+ * pass. Pulsar delivers such a message to an Exclusive or Failover subscription at once. They start
+ * in the order of their times, and with equal times in the order of their arrival.
  *
  * <p>Guarded by the consumer's lock.
  */
@@ -43,7 +42,6 @@ public final class EarlyMessages implements FindingSource {
   private final PriorityQueue<Entry> entries =
       new PriorityQueue<>(1, comparingLong(Entry::dueMillis).thenComparingLong(Entry::number));
   private long arrivals;
-  private long newestDueMillis;
   private long checkedMillis;
 
   public EarlyMessages(
@@ -65,15 +63,16 @@ public final class EarlyMessages implements FindingSource {
     if (due == 0 || d.wasEarly() || (entries.isEmpty() && due <= System.currentTimeMillis())) {
       return false;
     }
-    dropOutdated();
     unsettled.changeStage(d, Stage.EARLY);
     entries.add(new Entry(due, arrivals++, d));
-    newestDueMillis = due;
     return true;
   }
 
   /** Returns the next message that is due, or null. Schedules a wake-up for the others. */
   @Nullable InboundDelivery pollDue(long now) {
+    if (!entries.isEmpty()) {
+      dropOutdated();
+    }
     for (Entry first = entries.peek(); first != null; first = entries.peek()) {
       long millis = first.dueMillis - System.currentTimeMillis();
       if (millis > 0) {
@@ -90,7 +89,7 @@ public final class EarlyMessages implements FindingSource {
     return null;
   }
 
-  /** After each reconnect, the broker sends these messages again, which would fill the memory. */
+  /** After a reconnect or a takeover, the broker sends these messages again. */
   private void dropOutdated() {
     long millis = System.currentTimeMillis();
     if (Math.abs(millis - checkedMillis) < SECOND_MILLIS) {
@@ -112,11 +111,8 @@ public final class EarlyMessages implements FindingSource {
     return state.locked(() -> areInTheWay() ? List.of(finding()) : List.of());
   }
 
-  /** Messages that are only the usual second early free their space in time. */
   private boolean areInTheWay() {
-    return 2 * unsettled.count(Stage.EARLY) > waiting.blocked()
-        && newestDueMillis - System.currentTimeMillis() > SECOND_MILLIS
-        && !prefetch.mayPoll();
+    return 2 * unsettled.count(Stage.EARLY) > waiting.blocked() && !prefetch.mayPoll();
   }
 
   private Finding finding() {

@@ -40,7 +40,7 @@ public final class MissingTopic {
             Kind.NO_ROUTE,
             "the topic "
                 + topic
-                + " does not exist, so nothing would keep the message. Check its name, and start"
+                + " does not exist, so nothing would keep the message. Check its name and namespace, and start"
                 + " its consumer or call declareSubscription",
             null);
     return answer;
