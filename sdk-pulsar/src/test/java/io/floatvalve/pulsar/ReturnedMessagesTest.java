@@ -330,6 +330,37 @@ final class ReturnedMessagesTest {
     }
   }
 
+  /** The connection breaks while the pause replaces Pulsar's consumer. */
+  @Test
+  void pauseThatLosesItsAcknowledgements_marksTheirMessagesAsRedelivered(PulsarNode node)
+      throws Exception {
+    String topic = topic("cut-in-pause");
+    node.rest().createTopic(topic);
+    Queue<Boolean> redelivered = new ConcurrentLinkedQueue<>();
+    try (FaultProxy proxy = node.openProxy();
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      var consumer =
+          BrokerFixture.from(messaging, topic)
+              .start(
+                  delivery -> {
+                    if (redelivered.isEmpty()) {
+                      proxy.stall(FaultProxy.Direction.TO_BROKER);
+                    }
+                    redelivered.add(delivery.redelivered());
+                  });
+      BrokerFixture.send(node, topic, 0, 1);
+      eventually().until(() -> redelivered.size() == 1);
+
+      eventually().during(Duration.ofSeconds(1)).until(() -> consumer.pause(Duration.ZERO));
+      proxy.cut(FaultProxy.Cut.RESET);
+      proxy.unstall();
+      consumer.resume();
+
+      eventually().until(() -> redelivered.size() == 2);
+      assertThat(redelivered).containsExactly(false, true);
+    }
+  }
+
   private static void pauseWithPermits(MessageConsumer consumer, PulsarTap tap) {
     eventually().until(() -> tap.permitsGranted() > 0);
     assertThat(consumer.pause(TIMEOUT)).isTrue();
