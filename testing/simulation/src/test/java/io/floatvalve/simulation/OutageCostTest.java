@@ -12,6 +12,7 @@ import io.floatvalve.simulation.time.World;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -139,16 +140,20 @@ final class OutageCostTest {
     service.calls = 0;
     publish(100, rate, 5 * MINUTE);
     int calls = service.calls;
-    service.fails = hasDeadHost;
+    AtomicInteger failures = new AtomicInteger();
+    service.fails = job -> hasDeadHost.test(job) && failures.incrementAndGet() > 0;
     List<Job> good = service.jobs.stream().filter(hasDeadHost.negate()).toList();
     double repaired = Time.now();
     Thread traffic = Time.inBackground(() -> publish(100, rate, 2 * MINUTE));
     Time.within(10 * MINUTE, () -> good.stream().allMatch(job -> job.handled));
     double end = Time.now() - repaired;
+    // Messages in memory are tried in turn. In light traffic, no success comes between those for
+    // dead hosts, so each looks like the outage, and adds a pause of up to 5 s to the running one.
+    int pauses = inMemory && perMinute == 1 ? 1 + failures.get() : 0;
     Time.within(3 * MINUTE, () -> !traffic.isAlive());
 
     assertThat(calls).isLessThan(95 * instances + (deadPercent > 0 ? 70 : 0));
     assertThat(good.stream().filter(job -> job.attempt > 1).count()).isZero();
-    assertThat(end).isLessThan(12);
+    assertThat(end).isLessThan(Math.max(12, 5.0 * pauses));
   }
 }
