@@ -210,6 +210,7 @@ final class EverydayTasksTest {
   void publishingAndDeadLettering_workOnPulsar(PulsarNode node) {
     List<Order> billed = new CopyOnWriteArrayList<>();
     try (var messaging = PulsarMessaging.create(node.serviceUrl())) {
+      messaging.declareSubscription("tasks", "billing");
       Publisher<Order> orders = messaging.publisher("tasks", JSON).open();
       orders.publish(new Order(1, "Ada"));
       messaging

@@ -113,7 +113,9 @@ final class SeveralTypesTest {
     eventually().untilAsserted(() -> assertThat(handled).containsExactlyInAnyOrderElementsOf(sent));
     assertThat(failed).hasSize(12).hasSameElementsAs(sent);
     eventually().untilAsserted(() -> assertThat(reasonsIn(dead)).hasSize(1));
-    assertThat(reasonsIn(dead).get(0)).contains("Refunded", "[Paid, Placed, Shipped]");
+    assertThat(reasonsIn(dead).get(0))
+        .contains("names none of them", "[Paid, Placed, Shipped]")
+        .doesNotContain("Refunded");
   }
 
   private static List<String> reasonsIn(DeadLetters dead) {

@@ -36,6 +36,13 @@ final class Diagnosis {
         code + " lasts as long as the trouble, but the findings are " + all);
   }
 
+  /** Only {@code explain()} shows the key that is blocked. */
+  void requireKey(String key) {
+    setUp.require(
+        instances.stream().anyMatch(each -> each.explain().contains("Key: " + key + "\n")),
+        "explain() names the blocked key " + key);
+  }
+
   void requireNone() {
     List<Finding> all = findings();
     setUp.require(all.isEmpty(), "there is no finding without trouble, but there are " + all);

@@ -168,7 +168,8 @@ final class RandomNight extends RandomSetUp {
       case NONE -> diagnosis.requireNone();
       case BAD_MESSAGE, BAD_KEY -> {
         if (ordered && !isDeliveryLimitNear()) {
-          diagnosis.require("waiting-for-retry", "'c0'");
+          diagnosis.require("waiting-for-retry", "");
+          diagnosis.requireKey("c0");
         }
       }
       case HUNG_CALL, HANGING_MESSAGE -> {
