@@ -26,7 +26,7 @@ record KnownPrice(Predicate<Row> rows, int factor, String reason) {
           new KnownPrice(
               row -> row.broker == Broker.Kind.PULSAR && row.keys == Keys.ALL_DIFFERENT,
               20,
-              "Floatvalve batches by key to keep the order of each key, and Pulsar's client does not"),
+              "Floatvalve ends a batch when the key changes, which keeps the order, and Pulsar's client does not"),
           new KnownPrice(
               row -> row.name.equals("pulsar/publish/burst-after-quiet"),
               4,
