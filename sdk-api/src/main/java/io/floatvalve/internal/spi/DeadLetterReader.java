@@ -19,14 +19,13 @@ public interface DeadLetterReader extends AutoCloseable {
   /** The longest wait for one response of the broker. */
   Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** How many messages a replay publishes at once while the broker confirms quickly. */
-  int USUAL_BATCH = 25;
-
   /**
    * Returns the next dead letter, or null at the end. It stays unless {@link #replay} or {@link
    * #delete} follows.
+   *
+   * @param wanted how many more the caller selects at most, including this one
    */
-  @Nullable DeadLetter next();
+  @Nullable DeadLetter next(long wanted);
 
   /**
    * Replays the last result of {@link #next}. The listener learns the outcome during this or a

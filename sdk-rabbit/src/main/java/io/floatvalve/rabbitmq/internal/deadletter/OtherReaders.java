@@ -48,10 +48,15 @@ final class OtherReaders {
     }
   }
 
-  void received(long messagesBehind) {
-    if (received++ == 0) {
-      expected = messagesBehind + 1;
+  /** Only the first number counts. */
+  void expect(long messages) {
+    if (expected == 0) {
+      expected = messages;
     }
+  }
+
+  void received() {
+    received++;
   }
 
   /** Must be called only at the end of the queue. */
