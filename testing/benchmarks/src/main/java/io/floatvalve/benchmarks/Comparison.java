@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
  * client with the first one, the reference. The reference is measured twice in each round: the
  * ratio of its two results shows how much results vary on this machine.
  */
-final class Comparison<C> {
+public final class Comparison<C> {
   /** The work that is measured with each client. */
   @FunctionalInterface
-  interface Run<C> {
+  public interface Run<C> {
     Progress with(C client) throws Exception;
   }
 
   /** A client and its results, one for each round. */
-  record Entry<C>(String name, C client, List<Progress> runs) {}
+  public record Entry<C>(String name, C client, List<Progress> runs) {}
 
   /**
    * The median of a measured value over all rounds, and how it compares with the reference client.
@@ -33,7 +33,7 @@ final class Comparison<C> {
    * @param lowest the lowest ratio
    * @param highest the highest ratio
    */
-  record Figure(double median, double ratio, double lowest, double highest) {
+  public record Figure(double median, double ratio, double lowest, double highest) {
     String ratios() {
       return String.format(Locale.ROOT, "%.2f [%.2f to %.2f]", ratio, lowest, highest);
     }
@@ -47,12 +47,12 @@ final class Comparison<C> {
   private final List<Entry<C>> entries = new ArrayList<>();
   private @Nullable Entry<C> secondReference;
 
-  Comparison(String reference, C client) {
+  public Comparison(String reference, C client) {
     add(reference, client);
     add(reference + " again", client);
   }
 
-  Comparison<C> add(String name, C client) {
+  public Comparison<C> add(String name, C client) {
     entries.add(new Entry<>(name, client, new ArrayList<>()));
     return this;
   }
@@ -77,7 +77,7 @@ final class Comparison<C> {
    * Measures each client once in each round. The results of an additional first round are ignored,
    * because it is a warm-up.
    */
-  void measureClients(int rounds, Run<C> run) throws Exception {
+  public void measureClients(int rounds, Run<C> run) throws Exception {
     for (int round = 0; round <= rounds; round++) {
       List<Entry<C>> order = new ArrayList<>(entries);
       Collections.rotate(order, round);
@@ -93,12 +93,12 @@ final class Comparison<C> {
     }
   }
 
-  List<Entry<C>> entries() {
+  public List<Entry<C>> entries() {
     return entries;
   }
 
   /** Returns the median of a measured value, and how it compares with the reference client. */
-  Figure figure(Entry<?> entry, ToDoubleFunction<Progress> figure) {
+  public Figure figure(Entry<?> entry, ToDoubleFunction<Progress> figure) {
     return figure(entry, entries.get(0), figure);
   }
 

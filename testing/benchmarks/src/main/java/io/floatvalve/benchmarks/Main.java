@@ -18,7 +18,7 @@ import io.floatvalve.benchmarks.library.SpringRabbit;
 import io.floatvalve.benchmarks.library.Usage;
 import io.floatvalve.benchmarks.quota.QuotaCommand;
 import io.floatvalve.benchmarks.start.StartCommand;
-import io.floatvalve.benchmarks.threads.ThreadsCommand;
+import io.floatvalve.benchmarks.ways.WaysCommand;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.PulsarNode;
@@ -44,7 +44,7 @@ import picocli.CommandLine.Option;
       RelayCommand.class,
       QuotaCommand.class,
       StartCommand.class,
-      ThreadsCommand.class,
+      WaysCommand.class,
       IdleCommand.class
     },
     mixinStandardHelpOptions = true,

@@ -32,6 +32,7 @@ public final class Progress {
 
   private final int total;
   private final int rate;
+  private final int warmUp;
   private int measured;
   private final long start = System.nanoTime();
   private final AtomicInteger done = new AtomicInteger();
@@ -46,14 +47,24 @@ public final class Progress {
    * @param total how many messages the run has
    * @param rate how many messages to publish per second; 0 for no limit
    */
-  Progress(int total, int rate) {
+  public Progress(int total, int rate) {
+    this(total, rate, total / 4);
+  }
+
+  private Progress(int total, int rate, int warmUp) {
     this.total = total;
     this.rate = rate;
-    this.measured = total - total / 4;
+    this.warmUp = warmUp;
+    this.measured = total - warmUp;
+  }
+
+  /** Starts a run that is measured from now on. */
+  public static Progress withoutWarmUp(int total) {
+    return new Progress(total, 0, 0);
   }
 
   /** Measures all of a task, which returns the number of its messages. */
-  static Progress of(Callable<Integer> task) throws Exception {
+  public static Progress of(Callable<Integer> task) throws Exception {
     Progress progress = new Progress(0, 0);
     progress.measured = task.call();
     progress.end = ResourceUsage.now();
@@ -88,10 +99,10 @@ public final class Progress {
    */
   public void countMessage(int message) {
     int count = done.incrementAndGet();
-    if (rate > 0 && count > total / 4) {
+    if (rate > 0 && count > warmUp) {
       latency.recordValue(Math.max(0, System.nanoTime() - plannedNanos(message)));
     }
-    if (count == total / 4) {
+    if (count == warmUp) {
       begin = ResourceUsage.now();
     } else if (count == total) {
       end = ResourceUsage.now();
@@ -107,7 +118,7 @@ public final class Progress {
     }
   }
 
-  double messagesPerSecond() {
+  public double messagesPerSecond() {
     return measured * 1e9 / (end.nanos() - begin.nanos());
   }
 
@@ -121,7 +132,7 @@ public final class Progress {
   }
 
   /** Returns the number of messages after the warm-up. */
-  int measured() {
+  public int measured() {
     return measured;
   }
 

@@ -58,8 +58,8 @@ final class RelayCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    int rounds = inherited("--rounds", 3);
-    int messages = inherited("--messages", 60_000);
+    int rounds = InheritedOptions.value(spec, "--rounds", 3);
+    int messages = InheritedOptions.value(spec, "--messages", 60_000);
     checkOptions(rounds, messages);
     StringBuilder tables = new StringBuilder(setUp(rounds, messages));
     for (Broker.Kind kind : kinds) {
@@ -102,12 +102,6 @@ final class RelayCommand implements Callable<Integer> {
             pulsar ? "spring-pulsar, waiting" : "spring-rabbit, waiting",
             new Contestant(spring, Library::relay))
         .add("Floatvalve", new Contestant(floatvalve, Library::relay));
-  }
-
-  /** The option may stand before or after the name of this command. */
-  private int inherited(String option, int otherwise) {
-    int before = spec.root().commandLine().getParseResult().matchedOptionValue(option, otherwise);
-    return spec.commandLine().getParseResult().matchedOptionValue(option, before);
   }
 
   private void checkOptions(int rounds, int messages) {

@@ -1,0 +1,132 @@
+package io.floatvalve.benchmarks.ways;
+
+import io.floatvalve.Codec;
+import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.Messaging;
+import io.floatvalve.benchmarks.Progress;
+import io.floatvalve.benchmarks.broker.Broker;
+import io.floatvalve.benchmarks.library.Library;
+import io.floatvalve.benchmarks.library.Payloads;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The runs that republish each message of a backlog. They are measured from the creation of the
+ * consumer.
+ */
+final class Failures {
+  private Failures() {}
+
+  /** Each message fails once, and counts when its second attempt arrives. */
+  static Progress retry(Trial trial) throws Exception {
+    trial.fill();
+    ConsumerBuilder<byte[]> builder = trial.consumer(trial.connect(), Codec.bytes());
+    Progress progress = Progress.withoutWarmUp(trial.messages);
+    builder
+        .retryDelays(Duration.ofMillis(10))
+        .start(
+            delivery -> {
+              if (delivery.attempt() == 1) {
+                delivery.retry();
+              } else {
+                progress.countMessage(0);
+              }
+            });
+    progress.awaitAllMessages();
+    return progress;
+  }
+
+  static Progress deadLetter(Trial trial) throws Exception {
+    trial.fill();
+    Broker.Queue dead = trial.createQueue(target(trial), Trial.QUORUM);
+    Messaging messaging = trial.connect();
+    Progress progress = Progress.of(() -> deadLetterAll(trial, messaging));
+    Trial.requireCount("dead letters", trial.messages, drain(dead).cardinality());
+    return progress;
+  }
+
+  /** Moves the backlog to dead letters without measuring that, and returns their queue. */
+  static Broker.Queue prepareDeadLetters(Trial trial) throws Exception {
+    Broker.Queue dead = trial.createQueue(target(trial), Trial.QUORUM);
+    try (Messaging nearby = trial.broker.address().connect()) {
+      deadLetterAll(trial, nearby);
+    }
+    return dead;
+  }
+
+  /** Closing the consumer waits for the confirms of its dead letters. */
+  private static int deadLetterAll(Trial trial, Messaging messaging) throws InterruptedException {
+    Progress handled = trial.progress();
+    MessageConsumer consumer =
+        trial
+            .consumer(messaging, Codec.bytes())
+            .deadLetter(target(trial))
+            .start(
+                delivery -> {
+                  delivery.deadLetter("unknown customer");
+                  handled.countMessage(0);
+                });
+    handled.awaitAllMessages();
+    consumer.close();
+    return trial.messages;
+  }
+
+  static Progress readDeadLetters(Trial trial) throws Exception {
+    trial.fill();
+    prepareDeadLetters(trial);
+    Library plain = trial.plain();
+    return Progress.of(() -> read(trial, plain));
+  }
+
+  /** The plain client moves each message, and acknowledges it when the confirm arrives. */
+  static Progress relay(Trial trial) throws Exception {
+    Library plain = prepareRelay(trial);
+    return Progress.of(() -> relayAll(trial, plain));
+  }
+
+  /** Like a retry, this delivers each message twice, and publishes it once. */
+  static Progress relayAndRead(Trial trial) throws Exception {
+    Library plain = prepareRelay(trial);
+    return Progress.of(
+        () -> {
+          relayAll(trial, plain);
+          return read(trial, plain);
+        });
+  }
+
+  private static Library prepareRelay(Trial trial) throws Exception {
+    trial.fill();
+    trial.createQueue(target(trial), Trial.QUORUM);
+    return trial.plain();
+  }
+
+  private static int relayAll(Trial trial, Library plain) throws Exception {
+    AtomicInteger confirmed = new AtomicInteger();
+    plain.relayPipelined(trial.queue, target(trial), confirmed);
+    long start = System.nanoTime();
+    while (confirmed.get() < trial.messages && System.nanoTime() - start < Trial.LIMIT.toNanos()) {
+      Thread.sleep(1);
+    }
+    Trial.requireCount("confirms", trial.messages, confirmed.get());
+    return trial.messages;
+  }
+
+  private static int read(Trial trial, Library plain) throws Exception {
+    plain.consume(target(trial), trial.progress());
+    return trial.messages;
+  }
+
+  /** Returns the name of the queue that receives the dead letters or the relayed messages. */
+  static String target(Trial trial) {
+    return trial.queue + ".dead";
+  }
+
+  /** Returns the numbers of the messages that a plain client finds in a queue. */
+  static BitSet drain(Broker.Queue queue) throws Exception {
+    BitSet found = new BitSet();
+    queue.drain(payload -> found.set(Payloads.numberOf(payload)));
+    return found;
+  }
+}

@@ -1,0 +1,154 @@
+package io.floatvalve.benchmarks.ways;
+
+import io.floatvalve.Codec;
+import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.Message;
+import io.floatvalve.Outages;
+import io.floatvalve.PullConsumer;
+import io.floatvalve.RateLimit;
+import io.floatvalve.benchmarks.Progress;
+import io.floatvalve.benchmarks.broker.QueueSettings;
+import io.floatvalve.benchmarks.broker.QueueSettings.Batching;
+import io.floatvalve.benchmarks.library.Library;
+import io.floatvalve.benchmarks.library.Payloads;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.UnaryOperator;
+
+/** The runs that consume a backlog with a handler that only counts. */
+final class Reading {
+  private static final QueueSettings SINGLE_ACTIVE =
+      new QueueSettings(
+          Map.of("x-queue-type", "quorum", "x-single-active-consumer", true, "x-delivery-limit", -1),
+          1,
+          Batching.BY_KEY);
+  private static final int KEYS = 100;
+
+  private interface Start<T> {
+    void consume(ConsumerBuilder<T> builder, Progress progress) throws Exception;
+  }
+
+  private Reading() {}
+
+  static Progress plain(Trial trial) throws Exception {
+    trial.fill();
+    Progress progress = trial.progress();
+    trial.plain().consume(trial.queue, progress);
+    return progress;
+  }
+
+  /** Measures from the creation of the consumer, on a client that exists already. */
+  static Progress newConsumer(Trial trial, Library library) throws Exception {
+    trial.fill();
+    Progress progress = Progress.withoutWarmUp(trial.messages);
+    library.consume(trial.queue, progress);
+    return progress;
+  }
+
+  static Progress start(Trial trial, UnaryOperator<ConsumerBuilder<byte[]>> settings)
+      throws Exception {
+    trial.fill();
+    return measure(trial, (builder, progress) -> count(settings.apply(builder), progress));
+  }
+
+  static Progress guarded(Trial trial) throws Exception {
+    return start(trial, builder -> builder.handlerTimeout(Trial.LIMIT).backOffOn(Outages.database()));
+  }
+
+  /** The limit is never reached, so the run shows what checking it costs. */
+  static Progress rateLimited(Trial trial) throws Exception {
+    return start(trial, builder -> builder.rateLimit(RateLimit.messagesPerSecond(10_000_000)));
+  }
+
+  static Progress nonBlocking(Trial trial) throws Exception {
+    trial.fill();
+    ExecutorService other = Executors.newSingleThreadExecutor();
+    trial.closeLater(other::shutdown);
+    return measure(
+        trial,
+        (builder, progress) ->
+            builder.startNonBlocking(
+                delivery -> CompletableFuture.runAsync(() -> progress.countMessage(0), other)));
+  }
+
+  static Progress batches(Trial trial) throws Exception {
+    trial.fill();
+    return measure(
+        trial,
+        (builder, progress) ->
+            builder.startBatch(
+                groupSize(trial),
+                Duration.ofMillis(5),
+                batch -> batch.forEach(delivery -> progress.countMessage(0))));
+  }
+
+  static Progress pull(Trial trial) throws Exception {
+    trial.fill();
+    return measure(
+        trial,
+        (builder, progress) -> {
+          PullConsumer<byte[]> consumer = builder.pull();
+          for (int i = 0; i < trial.messages; i++) {
+            Objects.requireNonNull(consumer.poll(Trial.LIMIT), "A message is missing").ack();
+            progress.countMessage(i);
+          }
+        });
+  }
+
+  static Progress ordered(Trial trial) throws Exception {
+    fillWithKeys(trial);
+    return measure(trial, (builder, progress) -> count(builder.ordered(), progress));
+  }
+
+  static Progress orderedByKey(Trial trial) throws Exception {
+    fillWithKeys(trial);
+    return measure(trial, (builder, progress) -> count(builder.orderedBy(Message::key), progress));
+  }
+
+  /** Neighbours share a key, so that Pulsar's batches are as large as those of the baseline. */
+  private static void fillWithKeys(Trial trial) throws Exception {
+    trial.fill(
+        SINGLE_ACTIVE,
+        number -> "key-" + (number / groupSize(trial) % KEYS),
+        number -> Payloads.of(number, trial.bytes));
+  }
+
+  /** Returns 100, or less in a short run, whose time a single batch would distort. */
+  private static int groupSize(Trial trial) {
+    return Math.max(1, Math.min(100, trial.messages / 20));
+  }
+
+  static Progress observed(Trial trial) throws Exception {
+    trial.fill();
+    return measure(trial, trial.consumer(trial.connectObserved(), Codec.bytes()), Reading::count);
+  }
+
+  static Progress json(Trial trial, Codec<Order> codec) throws Exception {
+    trial.fillWithJson();
+    return measure(trial, trial.consumer(trial.connect(), codec), Reading::count);
+  }
+
+  private static <T> void count(ConsumerBuilder<T> builder, Progress progress) {
+    builder.start(
+        delivery -> {
+          Objects.requireNonNull(delivery.value());
+          progress.countMessage(0);
+        });
+  }
+
+  private static Progress measure(Trial trial, Start<byte[]> start) throws Exception {
+    return measure(trial, trial.consumer(trial.connect(), Codec.bytes()), start);
+  }
+
+  private static <T> Progress measure(Trial trial, ConsumerBuilder<T> builder, Start<T> start)
+      throws Exception {
+    Progress progress = trial.progress();
+    start.consume(builder, progress);
+    progress.awaitAllMessages();
+    return progress;
+  }
+}

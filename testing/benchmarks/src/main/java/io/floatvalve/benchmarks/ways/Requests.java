@@ -1,0 +1,58 @@
+package io.floatvalve.benchmarks.ways;
+
+import io.floatvalve.Codec;
+import io.floatvalve.benchmarks.Progress;
+import io.floatvalve.benchmarks.broker.QueueSettings;
+import io.floatvalve.benchmarks.library.Payloads;
+import io.floatvalve.rabbitmq.RabbitMessaging;
+import java.io.IOException;
+import java.net.URI;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
+import org.springframework.amqp.rabbit.core.RabbitTemplate;
+
+/** The runs that send requests. Both callers get their replies from the same kind of service. */
+record Requests(QueueSettings settings, Callers callers) {
+  Progress withFloatvalve(Trial trial) throws Exception {
+    startReplying(trial);
+    RabbitMessaging rabbit = (RabbitMessaging) trial.connect();
+    var requester =
+        trial.closeLater(rabbit.requester(trial.queue, Codec.bytes(), Codec.bytes()).open());
+    return measure(trial, requester::request);
+  }
+
+  Progress withTemplate(Trial trial) throws Exception {
+    startReplying(trial);
+    var connections = new CachingConnectionFactory(URI.create(trial.address.url()));
+    trial.closeLater(connections::destroy);
+    RabbitTemplate template = new RabbitTemplate(connections);
+    trial.closeLater(template::stop);
+    template.setReplyTimeout(Trial.LIMIT.toMillis());
+    return measure(
+        trial,
+        request ->
+            (byte[])
+                Objects.requireNonNull(
+                    template.convertSendAndReceive(trial.queue, request), "A reply is missing"));
+  }
+
+  /** The service is always near the broker. */
+  private void startReplying(Trial trial) throws Exception {
+    trial.createQueue(trial.queue, settings);
+    trial
+        .closeLater(RabbitMessaging.create(trial.broker.address().url()))
+        .consumer(trial.queue)
+        .startReplying(Codec.bytes(), request -> request.value());
+  }
+
+  private Progress measure(Trial trial, UnaryOperator<byte[]> ask) throws Exception {
+    return callers.measure(
+        trial,
+        number -> {
+          if (Payloads.numberOf(ask.apply(Payloads.of(number, trial.bytes))) != number) {
+            throw new IOException("Request " + number + " got the reply to another one");
+          }
+        });
+  }
+}
