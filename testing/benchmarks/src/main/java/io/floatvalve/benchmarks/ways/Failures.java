@@ -43,7 +43,7 @@ final class Failures {
     Broker.Queue dead = trial.createQueue(target(trial), Trial.QUORUM);
     Messaging messaging = trial.connect();
     Progress progress = Progress.of(() -> deadLetterAll(trial, messaging));
-    Trial.requireCount("dead letters", trial.messages, drain(dead).cardinality());
+    requireMessages(dead, trial.messages);
     return progress;
   }
 
@@ -123,10 +123,10 @@ final class Failures {
     return trial.queue + ".dead";
   }
 
-  /** Returns the numbers of the messages that a plain client finds in a queue. */
-  static BitSet drain(Broker.Queue queue) throws Exception {
+  /** Empties a queue with a plain client, and throws unless it had this many different messages. */
+  static void requireMessages(Broker.Queue queue, int expected) throws Exception {
     BitSet found = new BitSet();
     queue.drain(payload -> found.set(Payloads.numberOf(payload)));
-    return found;
+    Trial.requireCount("messages in the queue", expected, found.cardinality());
   }
 }

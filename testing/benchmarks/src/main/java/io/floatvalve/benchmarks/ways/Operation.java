@@ -2,7 +2,6 @@ package io.floatvalve.benchmarks.ways;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.floatvalve.DeadLetter;
 import io.floatvalve.DeadLetters;
 import io.floatvalve.benchmarks.Progress;
 import io.floatvalve.benchmarks.broker.Broker;
@@ -11,15 +10,11 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -29,20 +24,12 @@ enum Operation {
   REPLAY,
   DELETE;
 
-  /** Ends a slow run through the API, for each {@link #MESSAGES_IN_TIME} or fewer messages. */
-  private static final Duration TIME = Duration.ofMillis(1_500);
-
-  private static final int MESSAGES_IN_TIME = 5_000;
   private static final Pattern RESULT = Pattern.compile("(\\d+) dead letters?\\.");
-
-  private static final class TimeIsUp extends RuntimeException {
-    private static final long serialVersionUID = 1;
-  }
 
   Progress throughApi(Trial trial) throws Exception {
     DeadLetters all = trial.connect().deadLetters(Failures.target(trial));
     DeadLetters letters = trial.address.isPulsar() ? all.subscription(Broker.SUBSCRIPTION) : all;
-    return measure(trial, () -> applyInTime(trial, letters));
+    return measure(trial, () -> (int) apply(letters));
   }
 
   /** The command runs in this JVM, so its time includes connecting, but not the start of Java. */
@@ -59,44 +46,19 @@ enum Operation {
       trial.closeLater(() -> Files.deleteIfExists(backup));
       args.addAll(List.of("--yes", "--save", backup.toString()));
     }
-    Progress progress = measure(trial, () -> runCommand(args));
-    Trial.requireCount("dead letters in the output", trial.messages, progress.measured());
-    return progress;
+    return measure(trial, () -> runCommand(args));
   }
 
   private Progress measure(Trial trial, Callable<Integer> operation) throws Exception {
     Broker.Queue origin = trial.fill();
     Broker.Queue dead = Failures.prepareDeadLetters(trial);
     Progress progress = Progress.of(operation);
-    int removed = this == LIST ? 0 : progress.measured();
-    BitSet found = Failures.drain(dead);
-    Trial.requireCount("remaining dead letters", trial.messages - removed, found.cardinality());
+    Trial.requireCount("reported dead letters", trial.messages, progress.measured());
+    Failures.requireMessages(dead, this == LIST ? trial.messages : 0);
     if (this == REPLAY) {
-      found.or(Failures.drain(origin));
-      Trial.requireCount("replayed or remaining messages", trial.messages, found.cardinality());
+      Failures.requireMessages(origin, trial.messages);
     }
     return progress;
-  }
-
-  /** Returns how many dead letters were handled before the filter ended the operation. */
-  private int applyInTime(Trial trial, DeadLetters letters) {
-    long nanos = TIME.toNanos() * Math.max(1, trial.messages / MESSAGES_IN_TIME);
-    long start = System.nanoTime();
-    AtomicInteger selected = new AtomicInteger();
-    Predicate<DeadLetter> inTime =
-        letter -> {
-          if (selected.get() > 0 && System.nanoTime() - start > nanos) {
-            throw new TimeIsUp();
-          }
-          selected.incrementAndGet();
-          return true;
-        };
-    try {
-      Trial.requireCount("dead letters", trial.messages, apply(letters.filter(inTime)));
-      return trial.messages;
-    } catch (TimeIsUp e) {
-      return selected.get();
-    }
   }
 
   private long apply(DeadLetters letters) {

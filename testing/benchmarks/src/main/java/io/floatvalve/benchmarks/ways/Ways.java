@@ -108,9 +108,9 @@ final class Ways {
     return List.of(
         new Way("retry", Failures::retry, twice, REPUBLISHED),
         new Way("dead-letter", Failures::deadLetter, relay, REPUBLISHED),
-        new Way("replay", Operation.REPLAY::throughApi, relay, REPUBLISHED),
-        new Way("list", Operation.LIST::throughApi, read, REPUBLISHED),
-        new Way("delete", Operation.DELETE::throughApi, read, REPUBLISHED),
+        new Way("replay", new Way.Bounded(Operation.REPLAY::throughApi), relay, REPUBLISHED),
+        new Way("list", new Way.Bounded(Operation.LIST::throughApi), read, REPUBLISHED),
+        new Way("delete", new Way.Bounded(Operation.DELETE::throughApi), read, REPUBLISHED),
         new Way("replay-command", Operation.REPLAY::throughCommand, relay, REPUBLISHED)
             .onlyNearby(),
         new Way("list-command", Operation.LIST::throughCommand, read, REPUBLISHED).onlyNearby(),

@@ -38,6 +38,10 @@ public final class WaysCommand implements Callable<Integer> {
   /** Rows with the same baseline and load take turns together, and share the baseline's runs. */
   private record Group(Way.Baseline baseline, Row.Load load) {}
 
+  private record Contestant(Way.Run run, Row.Load load) {}
+
+  private static final double BOUNDED_SECONDS = 2;
+
   @Parameters(paramLabel = "ROW", description = "Runs only the rows whose names contain this text.")
   private List<String> names = new ArrayList<>();
 
@@ -114,12 +118,37 @@ public final class WaysCommand implements Callable<Integer> {
         .values();
   }
 
+  /**
+   * Raises the count of a bounded run step by step, while the run stays short. Stopping it after a
+   * time would not work, because a reader of a quorum queue goes on to restore the order.
+   */
+  private Row.Load bearableLoad(Broker broker, Row row) throws Exception {
+    Row.Load full = row.load();
+    if (!(row.way().run() instanceof Way.Bounded) || full.setting() != Row.Setting.FAR) {
+      return full;
+    }
+    Row.Load load = full.limitedTo(full.messages() / 64);
+    while (!load.equals(full)) {
+      double rate = Trial.run(broker, load, row.way().run()).messagesPerSecond();
+      int next = (int) (rate * BOUNDED_SECONDS * Math.max(1, scale));
+      if (next < 1.5 * load.messages()) {
+        System.err.printf("       %s is slow, and gets %d messages%n", row.name(), load.messages());
+        break;
+      }
+      load = full.limitedTo(next);
+    }
+    return load;
+  }
+
   private void measure(Broker broker, List<Row> group, int rounds) throws Exception {
     Row first = group.get(0);
-    Comparison<Way.Run> comparison = new Comparison<>("baseline", first.way().baseline().run());
-    group.forEach(row -> comparison.add(row.name(), row.way().run()));
+    var comparison =
+        new Comparison<>("baseline", new Contestant(first.way().baseline().run(), first.load()));
     try {
-      comparison.measureClients(rounds, run -> Trial.run(broker, first.load(), run));
+      for (Row row : group) {
+        comparison.add(row.name(), new Contestant(row.way().run(), bearableLoad(broker, row)));
+      }
+      comparison.measureClients(rounds, each -> Trial.run(broker, each.load, each.run));
     } catch (ExecutionException | TimeoutException e) {
       throw new IOException("A run of " + group.stream().map(Row::name).toList() + " has failed", e);
     }
