@@ -53,7 +53,8 @@ record Callers(int threads, boolean isVirtual) {
   /** Uses reflection, because the project is compiled for Java 17. */
   private ExecutorService newExecutor() throws ReflectiveOperationException {
     return isVirtual
-        ? (ExecutorService) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null)
+        ? (ExecutorService)
+            Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null)
         : Executors.newFixedThreadPool(threads);
   }
 }

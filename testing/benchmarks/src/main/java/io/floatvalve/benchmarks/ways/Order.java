@@ -37,6 +37,7 @@ record Order(long id, String customer, List<Item> items) {
   /** Returns an order whose JSON has about this size. */
   static Order ofSize(int bytes) {
     int items = Math.max(1, bytes / BYTES_OF_ITEM - 1);
-    return new Order(4711, "Ada Lovelace", Collections.nCopies(items, new Item("green tea", 2, 1_299)));
+    return new Order(
+        4711, "Ada Lovelace", Collections.nCopies(items, new Item("green tea", 2, 1_299)));
   }
 }

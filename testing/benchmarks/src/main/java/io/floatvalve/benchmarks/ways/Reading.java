@@ -23,7 +23,8 @@ import java.util.function.UnaryOperator;
 final class Reading {
   private static final QueueSettings SINGLE_ACTIVE =
       new QueueSettings(
-          Map.of("x-queue-type", "quorum", "x-single-active-consumer", true, "x-delivery-limit", -1),
+          Map.of(
+              "x-queue-type", "quorum", "x-single-active-consumer", true, "x-delivery-limit", -1),
           1,
           Batching.BY_KEY);
   private static final int KEYS = 100;
@@ -56,7 +57,8 @@ final class Reading {
   }
 
   static Progress guarded(Trial trial) throws Exception {
-    return start(trial, builder -> builder.handlerTimeout(Trial.LIMIT).backOffOn(Outages.database()));
+    return start(
+        trial, builder -> builder.handlerTimeout(Trial.LIMIT).backOffOn(Outages.database()));
   }
 
   /** The limit is never reached, so the run shows what checking it costs. */

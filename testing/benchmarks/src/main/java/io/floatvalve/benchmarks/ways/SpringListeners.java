@@ -95,7 +95,9 @@ final class SpringListeners {
     factory.setReceiveTimeout(50L); // The container notices only this often that it is stopped.
     context.registerBean(CachingConnectionFactory.class, () -> connections);
     context.registerBean(
-        "rabbitListenerContainerFactory", SimpleRabbitListenerContainerFactory.class, () -> factory);
+        "rabbitListenerContainerFactory",
+        SimpleRabbitListenerContainerFactory.class,
+        () -> factory);
     context.register(OnRabbit.class);
   }
 
@@ -123,10 +125,16 @@ final class SpringListeners {
     var context = trial.closeLater(new AnnotationConfigApplicationContext());
     Map<String, Object> properties =
         Map.of(
-            "floatvalve.uri", trial.address.url(),
-            "queue", trial.queue,
-            "subscription", trial.address.isPulsar() ? Broker.SUBSCRIPTION : "");
-    context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("run", properties));
+            "floatvalve.uri",
+            trial.address.url(),
+            "queue",
+            trial.queue,
+            "subscription",
+            trial.address.isPulsar() ? Broker.SUBSCRIPTION : "");
+    context
+        .getEnvironment()
+        .getPropertySources()
+        .addFirst(new MapPropertySource("run", properties));
     context.registerBean(Progress.class, () -> progress);
     beans.run(context);
     context.refresh();

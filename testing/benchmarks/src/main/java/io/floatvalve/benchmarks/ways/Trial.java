@@ -147,7 +147,8 @@ final class Trial implements AutoCloseable {
 
   static void requireCount(String what, long expected, long actual) {
     if (actual != expected) {
-      throw new IllegalStateException("Expected %d %s, but got %d".formatted(expected, what, actual));
+      throw new IllegalStateException(
+          "Expected %d %s, but got %d".formatted(expected, what, actual));
     }
   }
 

@@ -150,7 +150,8 @@ public final class WaysCommand implements Callable<Integer> {
       }
       comparison.measureClients(rounds, each -> Trial.run(broker, each.load, each.run));
     } catch (ExecutionException | TimeoutException e) {
-      throw new IOException("A run of " + group.stream().map(Row::name).toList() + " has failed", e);
+      throw new IOException(
+          "A run of " + group.stream().map(Row::name).toList() + " has failed", e);
     }
     // The first two entries are those of the baseline.
     List<Figure> figures =
