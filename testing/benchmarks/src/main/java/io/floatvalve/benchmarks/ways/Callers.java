@@ -2,12 +2,13 @@ package io.floatvalve.benchmarks.ways;
 
 import io.floatvalve.benchmarks.Progress;
 import io.floatvalve.benchmarks.Threads;
-import java.util.Collections;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /** Threads that share the messages of a run, and make one blocking call for each. */
 record Callers(int threads, boolean isVirtual) {
@@ -24,30 +25,36 @@ record Callers(int threads, boolean isVirtual) {
     return Runtime.version().feature() >= 21;
   }
 
+  /** The first calls are not measured, because a client may open a channel for each thread. */
   Progress measure(Trial trial, Threads.TaskFor<Integer> call) throws Exception {
-    call.run(0); // A client may connect only for its first message.
     ExecutorService executor = newExecutor();
     trial.closeLater(executor::shutdownNow);
-    // Virtual threads all send before the first is confirmed, so no part is a warm-up.
-    Progress progress = isVirtual ? Progress.withoutWarmUp(trial.messages) : trial.progress();
-    AtomicInteger next = new AtomicInteger();
-    Callable<Progress> caller =
-        () -> {
-          for (int number; (number = next.getAndIncrement()) < trial.messages; ) {
-            call.run(number);
-            progress.countMessage(number);
-            if (isVirtual) {
-              break;
+    callAll(executor, isVirtual ? 1 : threads, call);
+    return Progress.of(() -> callAll(executor, trial.messages, call));
+  }
+
+  /** Returns the number of calls, and throws if one has failed. */
+  private int callAll(ExecutorService executor, int calls, Threads.TaskFor<Integer> call)
+      throws InterruptedException, ExecutionException {
+    int callers = Math.min(threads, calls);
+    List<Callable<Integer>> shares = new ArrayList<>();
+    for (int caller = 0; caller < callers; caller++) {
+      int first = caller;
+      shares.add(
+          () -> {
+            int done = 0;
+            for (int number = first; number < calls; number += callers, done++) {
+              call.run(number);
             }
-          }
-          return progress;
-        };
-    int count = Math.min(threads, trial.messages);
-    for (Future<Progress> each : executor.invokeAll(Collections.nCopies(count, caller))) {
-      each.get();
+            return done;
+          });
     }
-    progress.awaitAllMessages();
-    return progress;
+    int total = 0;
+    for (Future<Integer> share : executor.invokeAll(shares)) {
+      total += share.get();
+    }
+    Trial.requireCount("calls", calls, total);
+    return total;
   }
 
   /** Uses reflection, because the project is compiled for Java 17. */

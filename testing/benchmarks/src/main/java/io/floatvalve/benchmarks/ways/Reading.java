@@ -37,8 +37,9 @@ final class Reading {
 
   static Progress plain(Trial trial) throws Exception {
     trial.fill();
+    Library plain = trial.plain();
     Progress progress = trial.progress();
-    trial.plain().consume(trial.queue, progress);
+    plain.consume(trial.queue, progress);
     return progress;
   }
 

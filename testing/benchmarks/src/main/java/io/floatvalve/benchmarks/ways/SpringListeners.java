@@ -121,7 +121,7 @@ final class SpringListeners {
   private static Progress measure(
       Trial trial, Threads.TaskFor<AnnotationConfigApplicationContext> beans) throws Exception {
     trial.fillWithJson();
-    Progress progress = trial.progress();
+    Progress progress = new Progress(trial.messages, 0); // The warm-up covers the start.
     var context = trial.closeLater(new AnnotationConfigApplicationContext());
     Map<String, Object> properties =
         Map.of(

@@ -99,9 +99,14 @@ final class Trial implements AutoCloseable {
     return backlog;
   }
 
-  /** Starts to count. The first quarter of the messages is not measured. */
+  /**
+   * Starts to count. The first quarter of the messages is a warm-up, unless they are so few that a
+   * client could transfer most of them in that time.
+   */
   Progress progress() {
-    return new Progress(messages, 0);
+    return messages > 2 * Library.WINDOW
+        ? new Progress(messages, 0)
+        : Progress.withoutWarmUp(messages);
   }
 
   Library plain() throws Exception {

@@ -23,8 +23,8 @@ final class Ways {
       counts(new Counts(2_000, 60, 3_000), new Counts(5_000, 60, 5_000));
   private static final Map<Broker.Kind, Counts> BACKLOG =
       counts(new Counts(25_000, 120, 0), new Counts(100_000, 120, 0));
-  private static final Map<Broker.Kind, Counts> ONE_CALLER = counts(new Counts(300, 40, 16));
-  private static final Map<Broker.Kind, Counts> MANY_CALLERS = counts(new Counts(2_000, 128, 768));
+  private static final Map<Broker.Kind, Counts> ONE_CALLER = counts(new Counts(300, 40, 12));
+  private static final Map<Broker.Kind, Counts> MANY_CALLERS = counts(new Counts(2_048, 128, 640));
 
   static final List<Way> ALL =
       Stream.of(publishing(), consuming(), spring(), failures(), requests())
