@@ -133,7 +133,7 @@ final class SeveralTypesTest {
   void codeOfTheManual_compiles(@TempDir Path folder) throws IOException {
     List<String> blocks =
         Pattern.compile("(?s)<!-- SeveralTypesTest -->\n```java\n(.*?)```")
-            .matcher(Files.readString(Path.of("../../docs/input.md")))
+            .matcher(Files.readString(Path.of("../../docs/json.md")))
             .results()
             .map(each -> each.group(1))
             .toList();

@@ -193,7 +193,7 @@ final class RandomNight extends RandomSetUp {
     return time > NIGHT - 3 * MINUTE ? 25 : busy ? 5 * share : 1 / MINUTE;
   }
 
-  // --- the limits that docs/guarantees.md and docs/outages.md name ---
+  // --- the limits that docs/limits.md and docs/outages.md name ---
 
   private OptionalDouble allowedDelay() {
     return isLimitDue()
