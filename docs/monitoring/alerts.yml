@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Adjust the thresholds to your application. docs/on-call.md shows what
+# Alert rules for Prometheus. Adjust the thresholds to your application. docs/health.md shows what
 # to do when an alert fires. In Spring Boot, /actuator/floatvalve shows the text of explain().
 #
 # increase() ignores the value that a counter already had when it was first scraped. So the rules
