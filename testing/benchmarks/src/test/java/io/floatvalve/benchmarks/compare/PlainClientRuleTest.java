@@ -21,7 +21,7 @@ final class PlainClientRuleTest {
     "rabbit/consume/retries, STANDSTILL, 6000, 300, 0, Behind the plain client: 0",
     "rabbit/quorum/pull/light/near/heap-1gb/handover, STANDSTILL, 6000, 300, 1, BEHIND THE PLAIN",
     "rabbit/consume/retries, CPU, 9000, 3000, 0, Behind the plain client: 0",
-    "pulsar/publish/all-different-keys, TIME, 9000, 3000, 0, known price: Floatvalve batches by key",
+    "pulsar/publish/all-different-keys, TIME, 9000, 3000, 0, known price: Floatvalve ends a batch",
     "pulsar/publish/all-different-keys, TIME, 90000, 3000, 1, BEHIND THE PLAIN CLIENT",
     "rabbit/consume/failing-batches-fixed-cost, TIME, 28000, 3000, 0, known price: a failed batch",
     "rabbit/consume/failing-batches-fixed-cost, TIME, 35000, 3000, 1, BEHIND THE PLAIN CLIENT",
