@@ -81,6 +81,9 @@ public interface DeadLetterReader extends AutoCloseable {
   interface Listener extends DeadLetters.Listener {
     /** A dead letter could not be replayed or deleted, and stays where it is. */
     void refused(String reason);
+
+    /** Must be called before dead letters are deleted. If it returns false, they stay. */
+    boolean commit();
   }
 
   /**

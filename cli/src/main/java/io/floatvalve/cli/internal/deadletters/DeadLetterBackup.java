@@ -57,23 +57,31 @@ final class DeadLetterBackup implements AutoCloseable {
     return savedBytes == 0;
   }
 
-  /** Returns when the line is on the disk. */
   void save(DeadLetter letter) {
     ByteBuffer line = ByteBuffer.wrap((DeadLetterJson.write(letter) + "\n").getBytes(UTF_8));
     try {
       while (line.hasRemaining()) {
         file.write(line);
       }
-      file.force(true);
       savedBytes += line.limit();
     } catch (IOException e) {
-      throw new UncheckedIOException(
-          "Cannot save to "
-              + path
-              + ", so the remaining dead letters are not deleted:  "
-              + e.getMessage(),
-          e);
+      throw failure(e);
     }
+  }
+
+  /** Returns when all saved lines are on the disk. */
+  void commit() {
+    try {
+      file.force(true);
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  private UncheckedIOException failure(IOException cause) {
+    return new UncheckedIOException(
+        "Cannot save to " + path + ", so the remaining dead letters are not deleted: " + cause.getMessage(),
+        cause);
   }
 
   /** Removes the part of a line that a full disk has left. Its dead letter was not deleted. */

@@ -168,7 +168,7 @@ public final class DeadLettersCommand {
                     run.note("Saving to " + path + ".");
                   }
                   backup.save(letter);
-                });
+                }, backup::commit);
           }
         });
   }

@@ -20,6 +20,7 @@ public final class Usage {
   Consuming consuming = Consuming.NONE;
   int batchSize = 1;
   Duration batchWait = Duration.ZERO;
+  boolean batchesInRelay = true;
   int workers;
   Duration retryDelay = Duration.ZERO;
   int prefetch; // of Floatvalve and amqp-client
@@ -38,6 +39,12 @@ public final class Usage {
 
   public Usage blockIfQueueFull(boolean blocks) {
     blocksIfQueueFull = blocks;
+    return this;
+  }
+
+  /** Pulsar's client sends its own retries and dead letters without batches too. */
+  public Usage withoutRelayBatches() {
+    batchesInRelay = false;
     return this;
   }
 

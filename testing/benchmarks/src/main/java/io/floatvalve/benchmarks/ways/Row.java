@@ -24,12 +24,7 @@ record Row(Way way, Load load) {
     }
   }
 
-  record Load(Broker.Kind broker, Setting setting, int messages, int bytes) {
-    /** Returns a load with fewer messages, or with as many. */
-    Load limitedTo(int count) {
-      return new Load(broker, setting, Math.min(messages, Math.max(FEWEST_MESSAGES, count)), bytes);
-    }
-  }
+  record Load(Broker.Kind broker, Setting setting, int messages, int bytes) {}
 
   /** Enough for a warm-up and a measured part. */
   private static final int FEWEST_MESSAGES = 8;

@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks.ways;
 
+import io.floatvalve.benchmarks.Threads;
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Messaging;
@@ -110,7 +111,14 @@ final class Trial implements AutoCloseable {
   }
 
   Library plain() throws Exception {
-    return closeLater(Library.plain(address, usage().blockIfQueueFull(true)));
+    Library plain = Library.plain(address, usage().blockIfQueueFull(true).withoutRelayBatches());
+    // Pulsar's client idles for two seconds when it closes.
+    resources.push(address.isPulsar() ? () -> closeSoon(plain) : plain);
+    return plain;
+  }
+
+  private static void closeSoon(Library library) {
+    Threads.start(library::close).completeOnTimeout(null, 20, TimeUnit.MILLISECONDS).join();
   }
 
   Library floatvalve() {

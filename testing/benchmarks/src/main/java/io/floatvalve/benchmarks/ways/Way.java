@@ -16,14 +16,6 @@ record Way(String name, Run run, Baseline baseline, Map<Broker.Kind, Counts> cou
     Progress on(Trial trial) throws Exception;
   }
 
-  /** A run that could take a round trip for each message. Far away, it gets fewer if it is slow. */
-  record Bounded(Run run) implements Run {
-    @Override
-    public Progress on(Trial trial) throws Exception {
-      return run.on(trial);
-    }
-  }
-
   record Baseline(String title, Run run) {}
 
   /** The number of messages in each {@link Row.Setting}. With 0, there is no such row. */

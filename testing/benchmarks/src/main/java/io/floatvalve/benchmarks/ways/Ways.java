@@ -18,11 +18,11 @@ final class Ways {
   private static final int THREADS = 64;
 
   private static final Map<Broker.Kind, Counts> PIPELINED =
-      counts(new Counts(4_000, 120, 4_000), new Counts(40_000, 120, 20_000));
+      counts(new Counts(12_000, 300, 12_000), new Counts(100_000, 300, 60_000));
   private static final Map<Broker.Kind, Counts> REPUBLISHED =
-      counts(new Counts(2_000, 60, 3_000), new Counts(5_000, 60, 5_000));
+      counts(new Counts(6_000, 150, 6_000), new Counts(10_000, 150, 6_000));
   private static final Map<Broker.Kind, Counts> BACKLOG =
-      counts(new Counts(25_000, 120, 0), new Counts(100_000, 120, 0));
+      counts(new Counts(25_000, 500, 0), new Counts(100_000, 500, 0));
   private static final Map<Broker.Kind, Counts> ONE_CALLER = counts(new Counts(300, 40, 12));
   private static final Map<Broker.Kind, Counts> MANY_CALLERS = counts(new Counts(2_048, 128, 640));
 
@@ -104,18 +104,16 @@ final class Ways {
   private static List<Way> failures() {
     Baseline twice = new Baseline("plain relay, then reading", Failures::relayAndRead);
     Baseline relay = new Baseline("plain relay", Failures::relay);
-    Baseline read = new Baseline("plain client reads them", Failures::readDeadLetters);
+    Baseline ours = new Baseline("`dead-letter`", Failures::deadLetter);
     return List.of(
         new Way("retry", Failures::retry, twice, REPUBLISHED),
         new Way("dead-letter", Failures::deadLetter, relay, REPUBLISHED),
-        new Way("replay", new Way.Bounded(Operation.REPLAY::throughApi), relay, REPUBLISHED),
-        new Way("list", new Way.Bounded(Operation.LIST::throughApi), read, REPUBLISHED),
-        new Way("delete", new Way.Bounded(Operation.DELETE::throughApi), read, REPUBLISHED),
-        new Way("replay-command", Operation.REPLAY::throughCommand, relay, REPUBLISHED)
-            .onlyNearby(),
-        new Way("list-command", Operation.LIST::throughCommand, read, REPUBLISHED).onlyNearby(),
-        new Way("delete-command", Operation.DELETE::throughCommand, read, REPUBLISHED)
-            .onlyNearby());
+        new Way("replay", Operation.REPLAY::throughApi, ours, REPUBLISHED),
+        new Way("list", Operation.LIST::throughApi, ours, REPUBLISHED),
+        new Way("delete", Operation.DELETE::throughApi, ours, REPUBLISHED),
+        new Way("replay-command", Operation.REPLAY::throughCommand, ours, REPUBLISHED).onlyNearby(),
+        new Way("list-command", Operation.LIST::throughCommand, ours, REPUBLISHED).onlyNearby(),
+        new Way("delete-command", Operation.DELETE::throughCommand, ours, REPUBLISHED).onlyNearby());
   }
 
   private static List<Way> requests() {

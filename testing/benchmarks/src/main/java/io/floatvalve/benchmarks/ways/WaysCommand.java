@@ -40,8 +40,6 @@ public final class WaysCommand implements Callable<Integer> {
 
   private record Contestant(Way.Run run, Row.Load load) {}
 
-  private static final double BOUNDED_SECONDS = 2;
-
   @Parameters(paramLabel = "ROW", description = "Runs only the rows whose names contain this text.")
   private List<String> names = new ArrayList<>();
 
@@ -118,35 +116,13 @@ public final class WaysCommand implements Callable<Integer> {
         .values();
   }
 
-  /**
-   * Raises the count of a bounded run step by step, while the run stays short. Stopping it after a
-   * time would not work, because a reader of a quorum queue goes on to restore the order.
-   */
-  private Row.Load bearableLoad(Broker broker, Row row) throws Exception {
-    Row.Load full = row.load();
-    if (!(row.way().run() instanceof Way.Bounded) || full.setting() != Row.Setting.FAR) {
-      return full;
-    }
-    Row.Load load = full.limitedTo(full.messages() / 64);
-    while (!load.equals(full)) {
-      double rate = Trial.run(broker, load, row.way().run()).messagesPerSecond();
-      int next = (int) (rate * BOUNDED_SECONDS * Math.max(1, scale));
-      if (next < 1.5 * load.messages()) {
-        System.err.printf("       %s is slow, and gets %d messages%n", row.name(), load.messages());
-        break;
-      }
-      load = full.limitedTo(next);
-    }
-    return load;
-  }
-
   private void measure(Broker broker, List<Row> group, int rounds) throws Exception {
     Row first = group.get(0);
     var comparison =
         new Comparison<>("baseline", new Contestant(first.way().baseline().run(), first.load()));
     try {
       for (Row row : group) {
-        comparison.add(row.name(), new Contestant(row.way().run(), bearableLoad(broker, row)));
+        comparison.add(row.name(), new Contestant(row.way().run(), row.load()));
       }
       comparison.measureClients(rounds, each -> Trial.run(broker, each.load, each.run));
     } catch (ExecutionException | TimeoutException e) {

@@ -1,5 +1,6 @@
 package io.floatvalve.testkit.contract;
 
+import java.util.stream.IntStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -98,6 +99,29 @@ interface ReplayContract {
     List<String> left = new ArrayList<>();
     all.forEach(each -> left.add(TestMessages.text(each.message())));
     assertThat(left).containsExactly("a-0", "a-3", "a-4");
+  }
+
+  @Test
+  default void delete_removesOnlyWhatWasCommitted(Fixture f) throws Exception {
+    DeadLetters dead = failAll(f, 20);
+    List<String> saved = new ArrayList<>();
+    List<String> committed = new ArrayList<>();
+    Runnable commit =
+        () -> {
+          if (saved.size() > 10) {
+            throw new IllegalStateException("disk full");
+          }
+          committed.addAll(saved.subList(committed.size(), saved.size()));
+        };
+
+    assertThat(dead.limit(3).delete(each -> saved.add(each.reason()), commit)).isEqualTo(3);
+    assertThat(committed).hasSize(3);
+    assertThatThrownBy(() -> dead.delete(each -> saved.add(each.reason()), commit))
+        .hasMessage("disk full");
+
+    List<String> all = new ArrayList<>(committed);
+    dead.forEach(each -> all.add(each.reason()));
+    assertThat(all).isEqualTo(IntStream.range(0, 20).mapToObj(n -> "bad a-" + n).toList());
   }
 
   @Test
