@@ -292,7 +292,8 @@ final class ManyDeadLettersTest {
   void autoDeleteQueue_outlivesAListing() throws Exception {
     String dead = ConsumerFixture.newName("auto-delete");
     f.broker.withChannel(
-        channel -> channel.queueDeclare(dead, true, false, true, Map.of("x-queue-type", "classic")));
+        channel ->
+            channel.queueDeclare(dead, true, false, true, Map.of("x-queue-type", "classic")));
     f.publish(dead, 0, 100);
 
     assertThat(letters(f.messaging, dead).forEach(each -> {})).isEqualTo(100);

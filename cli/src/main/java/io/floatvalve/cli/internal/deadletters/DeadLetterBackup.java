@@ -80,7 +80,10 @@ final class DeadLetterBackup implements AutoCloseable {
 
   private UncheckedIOException failure(IOException cause) {
     return new UncheckedIOException(
-        "Cannot save to " + path + ", so the remaining dead letters are not deleted: " + cause.getMessage(),
+        "Cannot save to "
+            + path
+            + ", so the remaining dead letters are not deleted: "
+            + cause.getMessage(),
         cause);
   }
 

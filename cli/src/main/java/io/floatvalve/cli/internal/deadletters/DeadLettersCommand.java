@@ -168,7 +168,8 @@ public final class DeadLettersCommand {
                     run.note("Saving to " + path + ".");
                   }
                   backup.save(letter);
-                }, backup::commit);
+                },
+                backup::commit);
           }
         });
   }

@@ -46,6 +46,9 @@ final class JsonLine {
   }
 
   private static String escape(String json, IntPredicate needsEscape) {
+    if (json.codePoints().noneMatch(needsEscape)) {
+      return json;
+    }
     StringBuilder line = new StringBuilder(json.length());
     json.codePoints()
         .forEach(

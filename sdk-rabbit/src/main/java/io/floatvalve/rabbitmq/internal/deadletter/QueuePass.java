@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * out those that its reader has moved to the end. Used by one thread.
  *
  * <p>It receives single messages with {@code basic.get}. If it may read ahead, it receives several
- * at once as {@link Deliveries}. They are requeued if they do not
- * fit into memory, or if the application turns so slow that the consumer timeout threatens. That
- * counts as a delivery, so from then on the pass no longer reads ahead.
+ * at once as {@link Deliveries}. They are requeued if they do not fit into memory, or if the
+ * application turns so slow that the consumer timeout threatens. That counts as a delivery, so from
+ * then on the pass no longer reads ahead.
  */
 final class QueuePass {
   private final AmqpConnection connection;
@@ -125,7 +125,9 @@ final class QueuePass {
     remaining = Math.max(1, leftOf(ready));
   }
 
-  /** Messages may have expired meanwhile. Without priorities, all moved ones are behind the rest. */
+  /**
+   * Messages may have expired meanwhile. Without priorities, all moved ones are behind the rest.
+   */
   private long leftOf(long ready) {
     return Math.min(remaining, hasPriorities ? ready : ready - moved);
   }
@@ -178,7 +180,9 @@ final class QueuePass {
     toRequeue.clear();
   }
 
-  /** Without a delivery limit, a quorum queue before 4.3 would put a rejected message at its end. */
+  /**
+   * Without a delivery limit, a quorum queue before 4.3 would put a rejected message at its end.
+   */
   private void replaceChannel() throws IOException {
     repeated.requeue(channel, queue);
     long expected = channel.messageCount(queue) + toRequeue.size();

@@ -25,7 +25,9 @@ final class RepeatedLetters {
   /** Waits for the queue after each batch, because the channel would buffer further nacks. */
   void requeue(Channel channel, String queue) throws IOException {
     // The first nack is sent alone, because a batch of acknowledgements may still be open.
-    for (int from = 0, to = 1; from < tags.size(); from = to, to += DeadLetterQueueReader.MAX_QUORUM_COMMANDS) {
+    for (int from = 0, to = 1;
+        from < tags.size();
+        from = to, to += DeadLetterQueueReader.MAX_QUORUM_COMMANDS) {
       List<Long> batch = tags.subList(from, Math.min(to, tags.size()));
       long expected = channel.messageCount(queue) + batch.size();
       for (long tag : batch) {

@@ -145,7 +145,13 @@ public final class PlainPulsar implements Library {
   /** The client's memory limit blocks the listener if the confirms fall behind. */
   @Override
   public void relayPipelined(String from, String to, AtomicInteger confirmed) throws IOException {
-    Producer<byte[]> out = client.newProducer().topic(to).enableBatching(usage.batchesInRelay).blockIfQueueFull(true).create();
+    Producer<byte[]> out =
+        client
+            .newProducer()
+            .topic(to)
+            .enableBatching(usage.batchesInRelay)
+            .blockIfQueueFull(true)
+            .create();
     client
         .newConsumer()
         .topic(from)

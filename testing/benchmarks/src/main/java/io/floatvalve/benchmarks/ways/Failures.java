@@ -2,7 +2,6 @@ package io.floatvalve.benchmarks.ways;
 
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
-import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.benchmarks.Progress;
 import io.floatvalve.benchmarks.broker.Broker;
@@ -11,6 +10,7 @@ import io.floatvalve.benchmarks.library.Payloads;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
 
 /**
  * The runs that republish each message of a backlog. They are measured from the creation of the
@@ -43,6 +43,7 @@ final class Failures {
     Broker.Queue dead = trial.createQueue(target(trial), Trial.QUORUM);
     Messaging messaging = trial.connect();
     Progress progress = Progress.of(() -> deadLetterAll(trial, messaging));
+    messaging.close();
     requireMessages(dead, trial.messages);
     return progress;
   }
@@ -56,28 +57,37 @@ final class Failures {
     return dead;
   }
 
-  /** Closing the consumer waits for the confirms of its dead letters. */
+  /** Returns when the broker has confirmed all dead letters. */
   private static int deadLetterAll(Trial trial, Messaging messaging) throws InterruptedException {
     Progress handled = trial.progress();
-    MessageConsumer consumer =
-        trial
-            .consumer(messaging, Codec.bytes())
-            .deadLetter(target(trial))
-            .start(
-                delivery -> {
-                  delivery.deadLetter("unknown customer");
-                  handled.countMessage(0);
-                });
+    trial
+        .consumer(messaging, Codec.bytes())
+        .deadLetter(target(trial))
+        .start(
+            delivery -> {
+              delivery.deadLetter("unknown customer");
+              handled.countMessage(0);
+            });
     handled.awaitAllMessages();
-    consumer.close();
-    return trial.messages;
+    return awaitConfirms(trial, () -> deadLettered(messaging));
   }
 
-  static Progress readDeadLetters(Trial trial) throws Exception {
-    trial.fill();
-    prepareDeadLetters(trial);
-    Library plain = trial.plain();
-    return Progress.of(() -> read(trial, plain));
+  private static int deadLettered(Messaging messaging) {
+    return messaging.metrics().stream()
+        .filter(each -> each.name().equals("floatvalve.consumer.messages"))
+        .filter(each -> each.tags().containsValue("dead_lettered"))
+        .mapToInt(each -> (int) each.value())
+        .sum();
+  }
+
+  private static int awaitConfirms(Trial trial, IntSupplier confirmed) throws InterruptedException {
+    long start = System.nanoTime();
+    while (confirmed.getAsInt() < trial.messages
+        && System.nanoTime() - start < Trial.LIMIT.toNanos()) {
+      Thread.sleep(1);
+    }
+    Trial.requireCount("confirms", trial.messages, confirmed.getAsInt());
+    return trial.messages;
   }
 
   /** The plain client moves each message, and acknowledges it when the confirm arrives. */
@@ -105,12 +115,7 @@ final class Failures {
   private static int relayAll(Trial trial, Library plain) throws Exception {
     AtomicInteger confirmed = new AtomicInteger();
     plain.relayPipelined(trial.queue, target(trial), confirmed);
-    long start = System.nanoTime();
-    while (confirmed.get() < trial.messages && System.nanoTime() - start < Trial.LIMIT.toNanos()) {
-      Thread.sleep(1);
-    }
-    Trial.requireCount("confirms", trial.messages, confirmed.get());
-    return trial.messages;
+    return awaitConfirms(trial, confirmed::get);
   }
 
   private static int read(Trial trial, Library plain) throws Exception {

@@ -10,7 +10,6 @@ import io.floatvalve.benchmarks.Progress;
 import io.floatvalve.benchmarks.broker.QueueSettings;
 import io.floatvalve.benchmarks.broker.QueueSettings.Batching;
 import io.floatvalve.benchmarks.library.Library;
-import io.floatvalve.benchmarks.library.Payloads;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -115,9 +114,7 @@ final class Reading {
   /** Neighbours share a key, so that Pulsar's batches are as large as those of the baseline. */
   private static void fillWithKeys(Trial trial) throws Exception {
     trial.fill(
-        SINGLE_ACTIVE,
-        number -> "key-" + (number / groupSize(trial) % KEYS),
-        number -> Payloads.of(number, trial.bytes));
+        SINGLE_ACTIVE, number -> "key-" + (number / groupSize(trial) % KEYS), trial::payload);
   }
 
   /** Returns 100, or less in a short run, whose time a single batch would distort. */

@@ -1,17 +1,16 @@
 package io.floatvalve.benchmarks.ways;
 
-import io.floatvalve.benchmarks.Threads;
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Messaging;
 import io.floatvalve.benchmarks.Progress;
+import io.floatvalve.benchmarks.Threads;
 import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.broker.QueueSettings;
 import io.floatvalve.benchmarks.broker.QueueSettings.Batching;
 import io.floatvalve.benchmarks.library.FloatvalveLibrary;
 import io.floatvalve.benchmarks.library.Library;
-import io.floatvalve.benchmarks.library.Payloads;
 import io.floatvalve.benchmarks.library.Usage;
 import io.floatvalve.micrometer.FloatvalveMetrics;
 import io.floatvalve.opentelemetry.TracingInterceptor;
@@ -22,9 +21,11 @@ import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.propagation.ContextPropagators;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -46,6 +47,7 @@ final class Trial implements AutoCloseable {
   final int messages;
   final int bytes;
   final Address address;
+  private final byte[] letters;
   private final Broker.@Nullable Detour detour;
   private final Deque<AutoCloseable> resources = new ConcurrentLinkedDeque<>();
 
@@ -53,6 +55,11 @@ final class Trial implements AutoCloseable {
     this.broker = broker;
     messages = load.messages();
     bytes = load.bytes();
+    letters = new byte[bytes];
+    SplittableRandom random = new SplittableRandom(bytes);
+    for (int i = 0; i < bytes; i++) {
+      letters[i] = (byte) random.nextInt('a', 'z' + 1);
+    }
     Duration roundTrip = load.setting().roundTrip;
     detour = roundTrip.isZero() ? null : broker.openDetour().withRoundTrip(roundTrip);
     address = detour == null ? broker.address() : detour.address();
@@ -81,7 +88,12 @@ final class Trial implements AutoCloseable {
 
   /** Creates the queue with a backlog of numbered messages. */
   Broker.Queue fill() throws Exception {
-    return fill(QUORUM, number -> null, number -> Payloads.of(number, bytes));
+    return fill(QUORUM, number -> null, this::payload);
+  }
+
+  /** Returns a number and random letters, because zeros would be too easy to compress. */
+  byte[] payload(int number) {
+    return ByteBuffer.wrap(letters.clone()).putInt(number).array();
   }
 
   void fillWithJson() throws Exception {

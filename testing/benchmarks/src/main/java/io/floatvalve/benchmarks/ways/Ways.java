@@ -23,8 +23,8 @@ final class Ways {
       counts(new Counts(6_000, 150, 6_000), new Counts(10_000, 150, 6_000));
   private static final Map<Broker.Kind, Counts> BACKLOG =
       counts(new Counts(25_000, 500, 0), new Counts(100_000, 500, 0));
-  private static final Map<Broker.Kind, Counts> ONE_CALLER = counts(new Counts(300, 40, 12));
-  private static final Map<Broker.Kind, Counts> MANY_CALLERS = counts(new Counts(2_048, 128, 640));
+  private static final Map<Broker.Kind, Counts> ONE_CALLER = counts(new Counts(800, 100, 12));
+  private static final Map<Broker.Kind, Counts> MANY_CALLERS = counts(new Counts(2_048, 128, 256));
 
   static final List<Way> ALL =
       Stream.of(publishing(), consuming(), spring(), failures(), requests())
@@ -113,7 +113,8 @@ final class Ways {
         new Way("delete", Operation.DELETE::throughApi, ours, REPUBLISHED),
         new Way("replay-command", Operation.REPLAY::throughCommand, ours, REPUBLISHED).onlyNearby(),
         new Way("list-command", Operation.LIST::throughCommand, ours, REPUBLISHED).onlyNearby(),
-        new Way("delete-command", Operation.DELETE::throughCommand, ours, REPUBLISHED).onlyNearby());
+        new Way("delete-command", Operation.DELETE::throughCommand, ours, REPUBLISHED)
+            .onlyNearby());
   }
 
   private static List<Way> requests() {
