@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.rabbitmq.client.MessageProperties;
 import io.floatvalve.DeadLetter;
 import io.floatvalve.DeadLetters;
 import io.floatvalve.MessagingException;
@@ -182,7 +183,8 @@ final class ManyDeadLettersTest {
     String dead = f.queue(type, withoutDeliveryLimit(type));
     f.publish(dead, 0, 400);
     for (int i = 400; i < 600; i++) {
-      f.publish(dead, null, (i + " ".repeat(400_000)).getBytes(UTF_8));
+      f.publish(
+          dead, MessageProperties.PERSISTENT_BASIC, (i + " ".repeat(400_000)).getBytes(UTF_8));
     }
 
     assertThat(replayInAProcess(dead, -1)).isZero();

@@ -38,6 +38,7 @@ final class QueuePass {
   private boolean hasPriorities;
   private long remaining = Long.MAX_VALUE; // until the first message tells the number
   private long moved;
+  private long fetches;
   private long fetchedNanos;
 
   QueuePass(
@@ -110,6 +111,7 @@ final class QueuePass {
     } else {
       fetchOne();
     }
+    fetches++;
     fetchedNanos = System.nanoTime();
   }
 
@@ -147,7 +149,7 @@ final class QueuePass {
         return letter;
       }
       if (isQuorumFrom43()) {
-        repeated.add(letter);
+        repeated.add(fetches, letter);
       }
       // Without priorities, a moved message marks the end. Otherwise, lower ones can follow it.
       if (!hasPriorities) {

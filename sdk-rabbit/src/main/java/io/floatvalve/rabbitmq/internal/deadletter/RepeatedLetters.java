@@ -3,7 +3,9 @@ package io.floatvalve.rabbitmq.internal.deadletter;
 import com.rabbitmq.client.Channel;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -16,21 +18,20 @@ final class RepeatedLetters {
   /** Another reader can take the requeued messages before they are counted. */
   private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  private final List<Long> tags = new ArrayList<>();
+  private final Map<Long, List<Long>> tagsByFetch = new LinkedHashMap<>();
 
-  void add(StoredDeadLetter letter) {
-    tags.add(letter.tag());
+  void add(long fetch, StoredDeadLetter letter) {
+    tagsByFetch.computeIfAbsent(fetch, each -> new ArrayList<>()).add(letter.tag());
   }
 
-  /** Waits for the queue after each batch, because the channel would buffer further nacks. */
+  /**
+   * Each fetch gets its own transaction, because the broker would mix up their order. Waits for the
+   * queue after each, because the channel would buffer further nacks.
+   */
   void requeue(Channel channel, String queue) throws IOException {
-    // The first nack is sent alone, because a batch of acknowledgements may still be open.
-    for (int from = 0, to = 1;
-        from < tags.size();
-        from = to, to += DeadLetterQueueReader.MAX_QUORUM_COMMANDS) {
-      List<Long> batch = tags.subList(from, Math.min(to, tags.size()));
-      long expected = channel.messageCount(queue) + batch.size();
-      for (long tag : batch) {
+    for (List<Long> tags : tagsByFetch.values()) {
+      long expected = channel.messageCount(queue) + tags.size();
+      for (long tag : tags) {
         channel.basicNack(tag, false, true);
       }
       channel.txCommit();
@@ -39,6 +40,6 @@ final class RepeatedLetters {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
       }
     }
-    tags.clear();
+    tagsByFetch.clear();
   }
 }
