@@ -368,4 +368,36 @@ final class DeadLettersTest {
     assertThat(BrokerFixture.backlog(node, origin + "-s-RETRY")).isEqualTo(count);
     eventually().untilAsserted(() -> assertThat(BrokerFixture.backlog(node, dead)).isZero());
   }
+
+  @Test
+  void interruptWhileConfirmsAreAwaited_repeatsNothing(PulsarNode node) throws Exception {
+    for (String name : List.of(topic, dead)) {
+      SubscriptionKeeper.create(BrokerFixture.pulsarClient(node), name, "s").get();
+    }
+    BrokerFixture.send(node, dead, 0, 200);
+    DeadLetters.Listener interrupting =
+        new DeadLetters.Listener() {
+          private int replayed;
+
+          @Override
+          public void replayed(String destination) {
+            if (++replayed == 20) {
+              Thread.currentThread().interrupt();
+            }
+          }
+        };
+
+    try (FaultProxy proxy = node.openProxy();
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      proxy.rate(FaultProxy.Direction.TO_BROKER, 5_000);
+      DeadLetters letters = messaging.deadLetters(dead).subscription("s").defaultOrigin(topic);
+      assertThatThrownBy(letters.listener(interrupting)::replay)
+          .hasMessageContaining("interrupted");
+      assertThat(Thread.interrupted()).isTrue();
+    }
+
+    long replayed = BrokerFixture.backlog(node, topic + "-s-RETRY");
+    assertThat(replayed).isBetween(20L, 199L);
+    assertThat(BrokerFixture.backlog(node, dead)).isEqualTo(200 - replayed);
+  }
 }

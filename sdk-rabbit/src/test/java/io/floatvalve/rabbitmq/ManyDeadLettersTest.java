@@ -9,12 +9,14 @@ import com.rabbitmq.client.MessageProperties;
 import io.floatvalve.DeadLetter;
 import io.floatvalve.DeadLetters;
 import io.floatvalve.MessagingException;
+import io.floatvalve.RateLimit;
 import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -22,13 +24,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Calls that read dead letters in batches. A delivery limit of 0 deletes whatever is requeued. */
-@NeedsRabbit
+/**
+ * Calls that read dead letters in batches. The delivery limits come from policies, which the reader
+ * cannot see. One of 0 deletes whatever is requeued.
+ */
+@NeedsRabbit(ownProcess = true)
 @Timeout(180)
 final class ManyDeadLettersTest {
   private static final int COUNT = 3_000;
@@ -46,9 +52,17 @@ final class ManyDeadLettersTest {
     f.close();
   }
 
+  @BeforeAll
+  static void setPolicies(RabbitNode node) {
+    for (int limit = 0; limit <= 1; limit++) {
+      String name = "-limit" + limit + "-";
+      node.ctl("set_policy", "limit" + limit, ".*" + name, "{\"delivery-limit\":" + limit + "}");
+    }
+  }
+
   private String filled(String type, int deliveryLimit) throws Exception {
-    String queue =
-        f.queue(type, type.equals("quorum") ? Map.of("x-delivery-limit", deliveryLimit) : Map.of());
+    String queue = ConsumerFixture.newName(type.equals("quorum") ? "limit" + deliveryLimit : type);
+    f.declare(queue, type, withoutDeliveryLimit(type));
     f.publish(queue, 0, COUNT);
     return queue;
   }
@@ -79,18 +93,64 @@ final class ManyDeadLettersTest {
   @ValueSource(strings = {"classic", "quorum"})
   void quickCall_readsAhead(String type) throws Exception {
     String dead = filled(type, 0);
-    List<Long> unseenInHand = new ArrayList<>();
 
+    assertThat(mostUnseenInHand(dead, COUNT)).isBetween(26L, 999L);
+    assertThat(take(dead)).isEmpty();
+  }
+
+  /** Deletes all messages, and returns how many the reader has held beyond the current one. */
+  private long mostUnseenInHand(String dead, int count) {
+    List<Long> unseen = new ArrayList<>();
     letters(f.messaging, dead)
         .delete(
             each -> {
-              if (number(each) % 500 == 0) {
-                unseenInHand.add(COUNT - number(each) - 1 - ready(dead));
+              if (number(each) % (count / 6) == 0) {
+                unseen.add(count - number(each) - 1 - ready(dead));
               }
             });
+    return Collections.max(unseen);
+  }
 
-    assertThat(unseenInHand).anyMatch(each -> each > 25).allMatch(each -> each < 1_000);
-    assertThat(take(dead)).isEmpty();
+  @Test
+  void queueWithAVisibleDeliveryLimit_isNotReadAhead() throws Exception {
+    String dead = f.queue("quorum", Map.of("x-delivery-limit", 20));
+    f.publish(dead, 0, 300);
+
+    assertThat(mostUnseenInHand(dead, 300)).isZero();
+  }
+
+  @Test
+  void messagesWithADeliveryCount_areNotReadAhead() throws Exception {
+    String dead = ConsumerFixture.newName("limit1");
+    f.declare(dead, "quorum", withoutDeliveryLimit("quorum"));
+    f.publish(dead, 0, 300);
+    f.messaging.withChannel(
+        channel -> {
+          channel.basicConsume(dead, (tag, message) -> {}, tag -> {});
+          eventually().until(() -> f.ready(dead) == 0);
+          channel.abort();
+          return dead;
+        });
+    eventually().until(() -> ready(dead) == 300);
+
+    assertThat(mostUnseenInHand(dead, 300)).isZero();
+  }
+
+  @Test
+  void rateLimit_keepsTheBatchesSmall_alsoFarAway() throws Exception {
+    String dead = filled("quorum", 0);
+    List<Long> unseen = new ArrayList<>();
+    try (FaultProxy proxy = f.node.openProxy();
+        RabbitMessaging far = ConsumerFixture.through(f.node, proxy).build()) {
+      proxy.delay(FaultProxy.Direction.FROM_BROKER, Duration.ofMillis(20));
+      letters(far, dead)
+          .rateLimit(RateLimit.messagesPerSecond(20))
+          .limit(150)
+          .filter(each -> unseen.add(COUNT - number(each) - 1 - ready(dead)))
+          .replay();
+    }
+
+    assertThat(Collections.max(unseen)).isLessThan(60);
   }
 
   @Test
@@ -231,9 +291,8 @@ final class ManyDeadLettersTest {
   /** Both types run at once, because the action must take more than 30 seconds. */
   @Test
   void actionThatTurnsSlow_releasesWhatWasReadAhead() throws Exception {
-    String quorum = f.queue("quorum", withoutDeliveryLimit("quorum"));
-    f.publish(quorum, 0, COUNT);
-    List<String> queues = List.of(quorum, filled("classic", 0));
+    boolean requeueCounts = !f.node.version().matches("4\\.[3-9].*");
+    List<String> queues = List.of(filled("quorum", requeueCounts ? 1 : 0), filled("classic", 0));
 
     List<CompletableFuture<Void>> calls =
         queues.stream()

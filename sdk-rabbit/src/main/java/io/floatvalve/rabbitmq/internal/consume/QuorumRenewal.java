@@ -30,7 +30,6 @@ import org.jspecify.annotations.Nullable;
  * then stop until the next reconnect, so the whole queue can expire.
  */
 final class QuorumRenewal implements QueueLease.Renewal {
-  private static final long MIN_DELIVERY_LIMIT = 100_000;
   // Short, because opening a new channel does not renew a quorum queue.
   private static final long INTERVAL_NANOS = 500_000_000L;
 
@@ -74,7 +73,7 @@ final class QuorumRenewal implements QueueLease.Renewal {
   @Override
   public CompletableFuture<?> start(Channel channel) throws IOException {
     DeliveryLimit limit = limit();
-    if (limit.requeues() >= MIN_DELIVERY_LIMIT && !limit.isNear(deliveries)) {
+    if (limit.isHarmless() && !limit.isNear(deliveries)) {
       requeueFirst(channel);
     } else if (!copyFailed && limit.requeues() > 0 && channel.consumerCount(queue) == 0) {
       moveFirstToEnd(channel);

@@ -13,28 +13,32 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One pass through a queue: it receives each message that was there at its start, once, and leaves
  * out those that its reader has moved to the end. Used by one thread.
  *
- * <p>It receives single messages with {@code basic.get}. If it may read ahead, it receives several
- * at once as {@link Deliveries}. They are requeued if they do not fit into memory, or if the
- * application turns so slow that the consumer timeout threatens. That counts as a delivery, so from
- * then on the pass no longer reads ahead.
+ * <p>It receives single messages with {@code basic.get}, and several at once as {@link Deliveries}.
+ * Those are requeued if they do not fit into memory, or if the application turns so slow that the
+ * consumer timeout threatens. Before 4.3, that counts as a delivery, so it happens only once: from
+ * then on the pass does not read ahead. Neither does it behind a message that has a delivery count,
+ * because the next ones may be at the limit of a policy that it cannot see.
  */
 final class QueuePass {
   private final AmqpConnection connection;
   private final String queue;
   private final String reader;
   private final boolean countsDeliveries;
+  private final BooleanSupplier allowsReadingAhead;
   private final OtherReaders others;
-  private final RepeatedLetters repeated = new RepeatedLetters();
+  private final UncountedRequeues uncounted = new UncountedRequeues();
   private final Deque<GetResponse> ahead = new ArrayDeque<>();
   private final List<Long> toRequeue = new ArrayList<>();
   private Channel channel;
-  private boolean readsAhead;
+  private boolean hasRequeued;
+  private boolean lastWasCounted;
   private boolean hasPriorities;
   private long remaining = Long.MAX_VALUE; // until the first message tells the number
   private long moved;
@@ -46,14 +50,14 @@ final class QueuePass {
       String queue,
       String reader,
       boolean countsDeliveries,
-      boolean readsAhead,
+      BooleanSupplier allowsReadingAhead,
       OtherReaders others)
       throws IOException {
     this.connection = connection;
     this.queue = queue;
     this.reader = reader;
     this.countsDeliveries = countsDeliveries;
-    this.readsAhead = readsAhead;
+    this.allowsReadingAhead = allowsReadingAhead;
     this.others = others;
     // From 4.3 on, a quorum queue ranks a message without a priority above one with priority 0.
     hasPriorities = isQuorumFrom43();
@@ -75,8 +79,16 @@ final class QueuePass {
     return countsDeliveries && connection.version().isAtLeast(4, 3);
   }
 
-  boolean readsAhead() {
-    return readsAhead;
+  boolean mayReadAhead() {
+    return !hasRequeued
+        && toRequeue.isEmpty()
+        && !lastWasCounted
+        && allowsReadingAhead.getAsBoolean();
+  }
+
+  /** Returns whether the next fetch requeues messages, so that all others must be settled first. */
+  boolean mustRequeue() {
+    return !toRequeue.isEmpty();
   }
 
   boolean hasFetchedMessages() {
@@ -92,15 +104,12 @@ final class QueuePass {
     moved += count;
   }
 
-  /**
-   * Receives up to this many messages. While the pass reads ahead, the reader must first settle all
-   * earlier ones.
-   */
+  /** Receives up to this many messages. For several, the reader must first settle all others. */
   void fetch(long wanted) throws IOException {
     if (!toRequeue.isEmpty()) {
       requeue();
     }
-    long available = readsAhead && wanted > 1 ? leftOf(channel.messageCount(queue)) : 0;
+    long available = wanted > 1 ? leftOf(channel.messageCount(queue)) : 0;
     int count = (int) Math.min(wanted, available);
     // The broker also counts 0 if a quorum queue answers slowly, so only basic.get finds the end.
     if (count > 1) {
@@ -145,11 +154,12 @@ final class QueuePass {
       if (!letter.wasMovedBy(reader)) {
         remaining--;
         others.received();
+        lastWasCounted = countsDeliveries && letter.hasDeliveryCount();
         hasPriorities |= letter.hasRaisedPriority();
         return letter;
       }
       if (isQuorumFrom43()) {
-        repeated.add(fetches, letter);
+        uncounted.add(fetches, letter.tag());
       }
       // Without priorities, a moved message marks the end. Otherwise, lower ones can follow it.
       if (!hasPriorities) {
@@ -170,8 +180,10 @@ final class QueuePass {
   }
 
   private void requeue() throws IOException {
-    readsAhead = false;
-    if (countsDeliveries) {
+    hasRequeued = true;
+    if (isQuorumFrom43()) {
+      releaseUncounted();
+    } else if (countsDeliveries) {
       replaceChannel();
     } else {
       for (long tag : toRequeue) {
@@ -186,7 +198,6 @@ final class QueuePass {
    * Without a delivery limit, a quorum queue before 4.3 would put a rejected message at its end.
    */
   private void replaceChannel() throws IOException {
-    repeated.requeue(channel, queue);
     long expected = channel.messageCount(queue) + toRequeue.size();
     release();
     channel = openChannel();
@@ -198,8 +209,16 @@ final class QueuePass {
 
   /** Requeues the messages that were not acknowledged, and waits for the broker. */
   void close() throws IOException, TimeoutException {
-    repeated.requeue(channel, queue);
+    releaseUncounted();
     channel.close();
+  }
+
+  private void releaseUncounted() throws IOException {
+    if (isQuorumFrom43()) {
+      ahead.forEach(each -> uncounted.add(fetches, each.getEnvelope().getDeliveryTag()));
+      toRequeue.forEach(tag -> uncounted.add(fetches, tag));
+      uncounted.requeue(channel, queue);
+    }
   }
 
   /** Like {@link #close}, but ignores failures. */

@@ -16,6 +16,7 @@ import java.util.OptionalLong;
 public record DeliveryLimit(long requeues, boolean assumed) {
   private static final DeliveryLimit NONE = new DeliveryLimit(Long.MAX_VALUE, false);
   private static final DeliveryLimit DEFAULT = new DeliveryLimit(20, true);
+  private static final long HARMLESS = 100_000;
   private static final String ARGUMENT = "x-delivery-limit";
 
   /** Returns the limit that follows from the type and the arguments of a queue. */
@@ -40,6 +41,11 @@ public record DeliveryLimit(long requeues, boolean assumed) {
     }
     DeliveryLimit other = of(policy.getAsLong(), majorVersion);
     return assumed || other.requeues < requeues ? other : this;
+  }
+
+  /** Returns whether the limit is so high that occasional requeues never reach it. */
+  public boolean isHarmless() {
+    return requeues >= HARMLESS;
   }
 
   /** A tenth of the limit is left for restarts and lost connections. */

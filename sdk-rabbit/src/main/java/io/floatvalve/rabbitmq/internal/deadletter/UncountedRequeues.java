@@ -10,18 +10,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The dead letters that a reader has moved to the end of a quorum queue, and has received again
- * because of their priority. From RabbitMQ 4.3 on, a nack requeues them without counting towards
- * the delivery limit, whereas closing the channel would count.
+ * Requeues dead letters with a nack, which from RabbitMQ 4.3 on does not count towards the delivery
+ * limit, whereas closing the channel would count. Most of them are messages that a reader has moved
+ * to the end of a quorum queue, and has received again because of their priority.
  */
-final class RepeatedLetters {
+final class UncountedRequeues {
   /** Another reader can take the requeued messages before they are counted. */
   private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final Map<Long, List<Long>> tagsByFetch = new LinkedHashMap<>();
 
-  void add(long fetch, StoredDeadLetter letter) {
-    tagsByFetch.computeIfAbsent(fetch, each -> new ArrayList<>()).add(letter.tag());
+  void add(long fetch, long tag) {
+    tagsByFetch.computeIfAbsent(fetch, each -> new ArrayList<>()).add(tag);
   }
 
   /**
