@@ -78,7 +78,11 @@ public final class Comparison<C> {
    * because it is a warm-up.
    */
   public void measureClients(int rounds, Run<C> run) throws Exception {
-    for (int round = 0; round <= rounds; round++) {
+    measureClients(rounds, true, run);
+  }
+
+  public void measureClients(int rounds, boolean warmsUp, Run<C> run) throws Exception {
+    for (int round = warmsUp ? 0 : 1; round <= rounds; round++) {
       List<Entry<C>> order = new ArrayList<>(entries);
       Collections.rotate(order, round);
       if (round % 2 == 1) {

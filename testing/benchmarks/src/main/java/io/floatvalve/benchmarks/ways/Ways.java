@@ -20,11 +20,11 @@ final class Ways {
   private static final Map<Broker.Kind, Counts> PIPELINED =
       counts(new Counts(12_000, 300, 12_000), new Counts(100_000, 300, 60_000));
   private static final Map<Broker.Kind, Counts> REPUBLISHED =
-      counts(new Counts(6_000, 150, 6_000), new Counts(10_000, 150, 6_000));
+      counts(new Counts(6_000, 150, 6_000), new Counts(8_000, 150, 4_000));
   private static final Map<Broker.Kind, Counts> BACKLOG =
       counts(new Counts(25_000, 500, 0), new Counts(100_000, 500, 0));
-  private static final Map<Broker.Kind, Counts> ONE_CALLER = counts(new Counts(800, 100, 12));
-  private static final Map<Broker.Kind, Counts> MANY_CALLERS = counts(new Counts(2_048, 128, 256));
+  private static final Map<Broker.Kind, Counts> ONE_CALLER = counts(new Counts(500, 80, 12));
+  private static final Map<Broker.Kind, Counts> MANY_CALLERS = counts(new Counts(2_048, 128, 192));
 
   static final List<Way> ALL =
       Stream.of(publishing(), consuming(), spring(), failures(), requests())

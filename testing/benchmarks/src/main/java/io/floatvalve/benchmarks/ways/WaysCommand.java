@@ -124,7 +124,9 @@ public final class WaysCommand implements Callable<Integer> {
       for (Row row : group) {
         comparison.add(row.name(), new Contestant(row.way().run(), row.load()));
       }
-      comparison.measureClients(rounds, each -> Trial.run(broker, each.load, each.run));
+      // In a whole run, the rows with small messages have warmed up the same code.
+      boolean warmsUp = !names.isEmpty() || first.load().setting() == Row.Setting.SMALL;
+      comparison.measureClients(rounds, warmsUp, each -> Trial.run(broker, each.load, each.run));
     } catch (ExecutionException | TimeoutException e) {
       throw new IOException(
           "A run of " + group.stream().map(Row::name).toList() + " has failed", e);
