@@ -28,13 +28,17 @@ record Requests(QueueSettings settings, Callers callers) {
     trial.closeLater(connections::destroy);
     RabbitTemplate template = new RabbitTemplate(connections);
     trial.closeLater(template::stop);
-    template.setReplyTimeout(Trial.LIMIT.toMillis());
-    return measure(
-        trial,
-        request ->
-            (byte[])
-                Objects.requireNonNull(
-                    template.convertSendAndReceive(trial.queue, request), "A reply is missing"));
+    return measure(trial, request -> ask(template, trial.queue, request));
+  }
+
+  /** With many threads, the template now and then misses a reply, also from a plain service. */
+  private static byte[] ask(RabbitTemplate template, String queue, byte[] request) {
+    Object reply = template.convertSendAndReceive(queue, request);
+    if (reply == null) {
+      System.err.println("RabbitTemplate has missed a reply, and asks once more");
+      reply = template.convertSendAndReceive(queue, request);
+    }
+    return (byte[]) Objects.requireNonNull(reply, "A reply is missing");
   }
 
   /** The service is always near the broker. */
