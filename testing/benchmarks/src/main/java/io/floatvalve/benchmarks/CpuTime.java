@@ -38,13 +38,6 @@ public final class CpuTime {
     return processNanos - before.processNanos;
   }
 
-  /** Returns the time of the running threads, without compilers and garbage collection. */
-  public long threadNanosSince(CpuTime before) {
-    return threadNanos.entrySet().stream()
-        .mapToLong(each -> each.getValue() - before.threadNanos.getOrDefault(each.getKey(), 0L))
-        .sum();
-  }
-
   /** Returns the time by thread name. Names that differ only in numbers are added up. */
   public Map<String, Long> nanosByThreadSince(CpuTime before) {
     Map<String, Long> byName = new HashMap<>();

@@ -8,7 +8,6 @@ import io.floatvalve.benchmarks.compare.CompareCommand;
 import io.floatvalve.benchmarks.distance.DistanceCommand;
 import io.floatvalve.benchmarks.fleet.FleetCommand;
 import io.floatvalve.benchmarks.flow.FlowCommand;
-import io.floatvalve.benchmarks.idle.IdleCommand;
 import io.floatvalve.benchmarks.incidents.IncidentsCommand;
 import io.floatvalve.benchmarks.library.FloatvalveLibrary;
 import io.floatvalve.benchmarks.library.Library;
@@ -17,7 +16,6 @@ import io.floatvalve.benchmarks.library.SpringPulsar;
 import io.floatvalve.benchmarks.library.SpringRabbit;
 import io.floatvalve.benchmarks.library.Usage;
 import io.floatvalve.benchmarks.quota.QuotaCommand;
-import io.floatvalve.benchmarks.start.StartCommand;
 import io.floatvalve.benchmarks.ways.WaysCommand;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
@@ -43,9 +41,7 @@ import picocli.CommandLine.Option;
       DistanceCommand.class,
       RelayCommand.class,
       QuotaCommand.class,
-      StartCommand.class,
-      WaysCommand.class,
-      IdleCommand.class
+      WaysCommand.class
     },
     mixinStandardHelpOptions = true,
     showDefaultValues = true)

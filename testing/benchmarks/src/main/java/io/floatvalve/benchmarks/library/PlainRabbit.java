@@ -121,10 +121,7 @@ public final class PlainRabbit implements Library {
 
   @Override
   public void listen(String queue, IntConsumer handler) throws IOException {
-    listen(connection.createChannel(), queue, handler);
-  }
-
-  public static void listen(Channel channel, String queue, IntConsumer handler) throws IOException {
+    Channel channel = connection.createChannel();
     channel.basicQos(250);
     channel.basicConsume(
         queue,

@@ -27,8 +27,6 @@ public final class Usage {
 
   // Only Floatvalve uses these.
   @Nullable String deadLetters;
-  boolean deadLettersForListeners;
-  boolean exchanges;
   @Nullable Class<? extends Exception> outage;
 
   public Usage messages(int bytes, KeyFunction keys) {
@@ -75,18 +73,6 @@ public final class Usage {
 
   public Usage deadLetters(String queue) {
     deadLetters = queue;
-    return this;
-  }
-
-  /** Gives each consumer of {@link Library#listen} dead letters of its own. */
-  public Usage deadLettersForListeners(boolean wanted) {
-    deadLettersForListeners = wanted;
-    return this;
-  }
-
-  /** On RabbitMQ, listeners declare their queue and an exchange, which senders publish to. */
-  public Usage throughExchanges() {
-    exchanges = true;
     return this;
   }
 
