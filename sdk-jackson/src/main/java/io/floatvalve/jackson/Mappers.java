@@ -37,7 +37,7 @@ record Mappers(JsonMapper writing, JsonMapper reading) {
     // The modifiers of the first module run last, so the others still see Jackson's own classes.
     List<JacksonModule> modules = new ArrayList<>();
     modules.add(
-        new SimpleModule("floatvalve")
+        IntegerDeserializer.addOptionals(new SimpleModule("floatvalve"))
             .setDeserializerModifier(new ReadingRules())
             .setSerializerModifier(new WritingRules()));
     return copy.withModules(modules::add).removeAllModules().addModules(modules).build();

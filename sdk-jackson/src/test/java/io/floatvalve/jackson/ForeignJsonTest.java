@@ -15,6 +15,8 @@ import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.zip.GZIPOutputStream;
 import kotlin.jvm.internal.DefaultConstructorMarker;
 import org.junit.jupiter.api.Test;
@@ -36,6 +38,8 @@ final class ForeignJsonTest {
   }
 
   record Tick(@JsonProperty("e") String event, @JsonProperty("E") String time) {}
+
+  record Optionals(OptionalInt items, OptionalLong cents) {}
 
   static final class Bean {
     public int items = 7;
@@ -114,6 +118,21 @@ final class ForeignJsonTest {
         .hasMessageContainingAll("fraction", "counts");
     assertThatThrownBy(() -> read(Bean.class, "{'sizes':[1,2.9]}"))
         .hasMessageContainingAll("fraction", "sizes");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"items", "cents"})
+  void fractionForAnOptionalInteger_isRejected(String field) {
+    assertThatThrownBy(() -> read(Optionals.class, "{'" + field + "':2.9}"))
+        .hasMessageContainingAll("fraction", field);
+  }
+
+  @Test
+  void optionalIntegers_areReadOrEmpty() {
+    assertThat(read(Optionals.class, "{'items':2.0}"))
+        .isEqualTo(new Optionals(OptionalInt.of(2), OptionalLong.empty()));
+    assertThat(read(Optionals.class, "{'items':null,'cents':3}"))
+        .isEqualTo(new Optionals(OptionalInt.empty(), OptionalLong.of(3)));
   }
 
   @ParameterizedTest
