@@ -30,6 +30,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.validation.Errors;
 import org.springframework.validation.Validator;
+import org.springframework.validation.annotation.Validated;
 import tools.jackson.databind.json.JsonMapper;
 
 /** {@code testing/spring/migration} compares with spring-rabbit, and has a validator. */
@@ -216,6 +217,12 @@ final class ListenerArgumentTest {
     void on(Delivery<@Valid String> text) {}
   }
 
+  @Validated
+  static final class ValidatedClass {
+    @FloatvalveListener("q")
+    void on(String text) {}
+  }
+
   interface Contract {
     @FloatvalveListener("q")
     void on(Delivery<@Valid String> text);
@@ -261,9 +268,7 @@ final class ListenerArgumentTest {
   @ParameterizedTest
   @CsvSource({
     "Unknown, ignores @Tenant",
-    "NoValidator, spring-boot-starter-validation",
-    "Inherited, spring-boot-starter-validation",
-    "OwnValidator, is not called",
+    "ValidatedClass, spring-boot-starter-validation",
     "BothOnTheMethod, still has @RabbitListener",
     "OnTheClass, still has @RabbitListener",
     "Handler, still has @RabbitHandler"
@@ -276,5 +281,20 @@ final class ListenerArgumentTest {
 
     assertThat(log.getAll().lines())
         .anyMatch(line -> line.contains(bean + ".on: ") && line.contains(warning));
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {NoValidator.class, Inherited.class, OwnValidator.class})
+  void validWithoutBeanValidation_failsTheStart(Class<?> bean, CapturedOutput log) {
+    application
+        .withBean(bean)
+        .run(
+            context ->
+                assertThat(context)
+                    .getFailure()
+                    .hasMessageContainingAll(
+                        bean.getSimpleName() + ".on", "spring-boot-starter-validation"));
+
+    assertThat(log.getAll().contains("is not called")).isEqualTo(bean == OwnValidator.class);
   }
 }

@@ -17,6 +17,8 @@ record ListenerValidation(
   private static final boolean BEAN_VALIDATION =
       ClassUtils.isPresent(
           "jakarta.validation.Validator", ListenerValidation.class.getClassLoader());
+  private static final String NO_VALIDATOR =
+      "messages cannot be validated, because the application has no jakarta.validation.Validator, or several. Add spring-boot-starter-validation, or mark one as @Primary";
 
   Decoding after(Decoding decoding) {
     if (annotations.valueGroups().isPresent()) {
@@ -29,8 +31,10 @@ record ListenerValidation(
             ? ValidatedDecoding.of(beans, listener, annotations, decoding)
             : Optional.empty();
     if (validating.isEmpty()) {
-      listener.warn(
-          "messages are not validated, because the application has no jakarta.validation.Validator, or several. Add spring-boot-starter-validation, or mark one as @Primary");
+      if (annotations.valueGroups().isPresent()) {
+        throw new IllegalArgumentException(NO_VALIDATOR);
+      }
+      listener.warn(NO_VALIDATOR); // the annotation of the class may be meant for other methods
     }
     return validating.orElse(decoding);
   }
