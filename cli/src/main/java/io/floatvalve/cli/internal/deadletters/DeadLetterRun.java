@@ -130,7 +130,7 @@ final class DeadLetterRun implements DeadLetters.Listener, AutoCloseable {
   private void stop() {
     stopping = true;
     note(
-        "Stopping after the messages in progress. A quorum queue is first read to its end, to restore the order of its messages.");
+        "Stopping after the messages in progress. On RabbitMQ, a quorum queue is first read to its end, to restore the order of its messages.");
     ended.join(); // the call ends by itself if the broker is silent
   }
 
