@@ -339,6 +339,24 @@ final class ManyDeadLettersTest {
     assertThat(take(dead)).isEqualTo(numbers(n -> n == 0 || n > 800));
   }
 
+  /** A classic queue counts expired messages until they reach its front. */
+  @Test
+  @Timeout(25)
+  void batchThatGetsFewerMessagesThanCounted_doesNotWaitForTheTimeout() throws Exception {
+    String dead = f.queue("classic");
+    var expiring = MessageProperties.PERSISTENT_BASIC.builder().expiration("1").build();
+    for (int i = 0; i < 600; i += 50) {
+      f.publish(dead, i, i + 50);
+      f.publish(dead, expiring, "-1".getBytes(UTF_8));
+    }
+    assertThat(ready(dead)).isEqualTo(612);
+    List<Integer> listed = new ArrayList<>();
+
+    letters(f.messaging, dead).forEach(each -> listed.add(number(each)));
+
+    assertThat(listed).isEqualTo(numbers(n -> n < 600));
+  }
+
   private void removeFirst(String queue, int count) {
     f.messaging.withChannel(
         channel -> {

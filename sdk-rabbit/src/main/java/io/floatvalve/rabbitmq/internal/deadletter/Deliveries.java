@@ -1,13 +1,16 @@
 package io.floatvalve.rabbitmq.internal.deadletter;
 
+import static io.floatvalve.internal.spi.DeadLetterReader.TIMEOUT;
+
 import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.AMQP.Queue.DeclareOk;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.DefaultConsumer;
 import com.rabbitmq.client.Envelope;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.ShutdownSignalException;
-import io.floatvalve.internal.spi.DeadLetterReader;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +23,8 @@ import java.util.concurrent.TimeUnit;
 final class Deliveries extends DefaultConsumer {
   /** The prefetch counts no bytes, and the messages can be much larger than the earlier ones. */
   private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 8;
+
+  private static final Duration ASK_AFTER = Duration.ofMillis(500);
 
   private final int expected;
   private final CompletableFuture<Boolean> complete = new CompletableFuture<>();
@@ -41,21 +46,48 @@ final class Deliveries extends DefaultConsumer {
     Deliveries deliveries = new Deliveries(channel, count);
     channel.basicQos(count);
     String tag = channel.basicConsume(queue, false, deliveries);
-    // A quorum queue requeues what is on its way at a cancel, so only a long silence ends the wait.
-    deliveries.awaitUnlessSilent(deliveries.complete);
+    deliveries.awaitMessages(queue);
     channel.basicCancel(tag);
-    if (!deliveries.awaitUnlessSilent(deliveries.ended)) {
-      throw new IOException("the broker did not confirm the end of a consumer");
-    }
+    deliveries.awaitEnd();
     return deliveries;
   }
 
-  private boolean awaitUnlessSilent(CompletableFuture<Boolean> event) throws IOException {
-    long millis = DeadLetterReader.TIMEOUT.toMillis();
-    for (int before = -1; before != arrived && !event.isDone(); ) {
-      before = arrived;
-      event.copy().completeOnTimeout(false, millis, TimeUnit.MILLISECONDS).join();
+  /**
+   * A quorum queue requeues what is on its way at a cancel. So a short batch ends only if nothing
+   * has arrived between two answers that the queue is empty, or for the whole timeout.
+   */
+  private void awaitMessages(String queue) throws IOException {
+    int before = 0;
+    boolean wasEmpty = false;
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    while (!await(complete, ASK_AFTER)) {
+      boolean empty = arrived == before && isEmpty(queue);
+      if (arrived != before) {
+        before = arrived;
+        deadline = System.nanoTime() + TIMEOUT.toNanos();
+      } else if ((empty && wasEmpty) || System.nanoTime() - deadline > 0) {
+        return;
+      }
+      wasEmpty = empty;
     }
+  }
+
+  /** A quorum queue that answers too slowly counts no messages, but also not this consumer. */
+  private boolean isEmpty(String queue) throws IOException {
+    DeclareOk counts = getChannel().queueDeclarePassive(queue);
+    return counts.getMessageCount() == 0 && counts.getConsumerCount() > 0;
+  }
+
+  private void awaitEnd() throws IOException {
+    for (int before = arrived; !await(ended, TIMEOUT); before = arrived) {
+      if (arrived == before) {
+        throw new IOException("the broker did not confirm the end of a consumer");
+      }
+    }
+  }
+
+  private boolean await(CompletableFuture<Boolean> event, Duration time) throws IOException {
+    event.copy().completeOnTimeout(false, time.toMillis(), TimeUnit.MILLISECONDS).join();
     if (!event.getNow(true)) {
       throw new IOException(
           "the broker has ended the reading. The queue may be deleted or down",
