@@ -79,6 +79,29 @@ final class MaxOutageTest {
         .containsPattern("after it has waited for \\d.* since its first outage failure");
   }
 
+  /** A pool of connections waits for 30 seconds before it throws. */
+  @Test
+  void callsThatFailSlowly_areNotLoggedAsSucceeding() {
+    var consumer =
+        time.broker
+            .connect(MessagingSettings.DEFAULTS.plusListener(events::add))
+            .consumer(QUEUE)
+            .backOffOn(RejectedExecutionException.class);
+    publish(100, 1_000, 1);
+    consumer.start(
+        delivery -> {
+          Time.sleep(30);
+          throw new RejectedExecutionException();
+        });
+
+    Time.sleep(90);
+
+    assertThat(events)
+        .filteredOn(each -> each.type() == Event.Type.BACK_OFF_ENDED)
+        .isNotEmpty()
+        .noneMatch(each -> each.toString().contains("succeeds"));
+  }
+
   @ParameterizedTest
   @EnumSource
   void withoutTheSetting_aMessageWaitsForADay_howeverManyOthersSucceed(Handler handler) {
