@@ -274,6 +274,7 @@ final class SettingOverridesTest {
         "consumers.audit.concurrency=0 | consumers.audit | concurrency must",
         "consumers.audit.prefetch=0 | consumers.audit | prefetch must",
         "consumers.audit.retry-delays=1s,2d | consumers.audit | retryDelays must",
+        "consumers.audit.retry-delays=10s,2s | consumers.audit | 2 s follows 10 s",
         "consumers.audit.back-off-on=java.lang.String | consumers.audit | classes of exceptions",
         "consumers.audit.outages=network,db | consumers.audit | network or both, not 'db'",
         "consumers.audit.dead-letter-routing-key=x | consumers.audit | dead-letter-exchange",
