@@ -17,6 +17,7 @@ import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarTap;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -96,6 +97,39 @@ final class MissingTopicTest {
 
       assertThat(publish(publisher).kind()).isEqualTo(Kind.CONFIRMED);
       assertThat(backlog(node, topic)).isEqualTo(1);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void ownConsumerThatStartsSlowly_isAwaited_unlessItIsClosed(boolean closed) throws Exception {
+    var released = new CompletableFuture<Boolean>();
+    try (FaultProxy proxy = node.openProxy();
+        var messaging = messaging(proxy)) {
+      var unused = BrokerFixture.from(messaging, topic("other")).pull();
+      int consuming = proxy.accepted();
+      proxy.tap(
+          (connection, direction, bytes) -> {
+            if (connection <= consuming) {
+              released.join();
+            }
+          });
+      try {
+        var consumer = BrokerFixture.from(messaging, topic).pull();
+        var outcome = messaging.publisher(topic, Codec.text()).open().publishAsync("order");
+        eventually().during(Duration.ofSeconds(1)).until(() -> !outcome.isDone());
+
+        if (closed) {
+          consumer.close();
+          assertThat(outcome.join().kind()).isEqualTo(Kind.RETURNED);
+        } else {
+          released.complete(true);
+          assertThat(outcome.join().kind()).isEqualTo(Kind.CONFIRMED);
+          assertThat(backlog(node, topic)).isEqualTo(1);
+        }
+      } finally {
+        released.complete(true);
+      }
     }
   }
 
