@@ -57,7 +57,7 @@ final class LateBrokerTest {
         PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
       Publisher<String> publisher =
           messaging
-              .publisher(BrokerFixture.topic("outage"), Codec.text())
+              .publisher(BrokerFixture.newTopic(node, "outage"), Codec.text())
               .resendUnconfirmed(true)
               .timeout(Duration.ofMinutes(4))
               .open();

@@ -55,7 +55,10 @@ final class SilentConnectionTest {
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
       var publisher =
-          messaging.publisher(BrokerFixture.topic("silent")).timeout(Duration.ofSeconds(45)).open();
+          messaging
+              .publisher(BrokerFixture.newTopic(node, "silent"))
+              .timeout(Duration.ofSeconds(45))
+              .open();
       publisher.publish(new byte[1]);
       int silent = proxy.accepted();
       proxy.tap(

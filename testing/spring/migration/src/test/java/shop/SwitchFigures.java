@@ -239,7 +239,8 @@ record SwitchFigures(RabbitNode broker, PlainClient client, int prefetch) {
       service
           .with(
               SIMPLE + "default-requeue-rejected=false",
-              "floatvalve.defaults.consumer.outages=database")
+              "floatvalve.defaults.consumer.outages=database",
+              "floatvalve.defaults.consumer.max-outage=1h")
           .start(
               queue,
               body -> {

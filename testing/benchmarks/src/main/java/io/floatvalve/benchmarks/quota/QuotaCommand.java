@@ -188,6 +188,7 @@ public final class QuotaCommand implements Callable<Integer> {
     try (RabbitNode rabbit = RabbitNode.start();
         FaultProxy link = FaultProxy.to(rabbit.host(), rabbit.port());
         RabbitMessaging messaging = RabbitMessaging.create(rabbit.uri())) {
+      pulsar.rest().createTopic("free");
       messaging.declare(RabbitQueue.classic("full").argument("x-max-length", 10_000));
       link.rate(FaultProxy.Direction.TO_BROKER, MEGABYTE);
       String slowUri = rabbit.uri().replace(":" + rabbit.port(), ":" + link.port());
