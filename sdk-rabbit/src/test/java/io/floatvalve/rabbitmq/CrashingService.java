@@ -48,7 +48,10 @@ record CrashingService(int deadly, List<String> options) {
         next.ack();
       }
     } else if (options.contains("outage")) {
-      builder.backOffOn(Outages.database()).start(this::failToConnect);
+      builder
+          .backOffOn(Outages.database())
+          .maxOutage(Duration.ofHours(1))
+          .start(this::failToConnect);
     } else {
       builder.start(this::handle);
     }
