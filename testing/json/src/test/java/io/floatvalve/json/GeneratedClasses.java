@@ -1,0 +1,97 @@
+package io.floatvalve.json;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Writes and compiles message classes. */
+final class GeneratedClasses {
+  private static final List<String> IMPORTS =
+      List.of(
+          "com.fasterxml.jackson.annotation.*",
+          "com.fasterxml.jackson.databind.annotation.*",
+          "com.fasterxml.jackson.datatype.jsr310.deser.*",
+          "com.fasterxml.jackson.datatype.jsr310.ser.*",
+          "io.floatvalve.json.*",
+          "java.math.*",
+          "java.time.*",
+          "java.util.*",
+          "lombok.*",
+          "org.bson.types.ObjectId");
+
+  private final Path folder;
+  private final Map<String, Set<Enum<?>>> partsByName = new LinkedHashMap<>();
+
+  GeneratedClasses(Path folder) {
+    this.folder = folder;
+  }
+
+  /** Adds one class for each form with each kind of field. */
+  GeneratedClasses addEachPair() throws IOException {
+    for (Form form : Form.values()) {
+      for (Kind kind : Kind.values()) {
+        add(form, List.of(Field.CURRENCY, Field.of(kind)), List.of(kind));
+      }
+    }
+    return this;
+  }
+
+  /**
+   * Adds classes with up to five ordinary fields. Half of those in Java also have a field with the
+   * class before them, so that one form is nested in another.
+   */
+  GeneratedClasses addDrawn(int count, long seed) throws IOException {
+    Random random = new Random(seed);
+    List<Kind> kinds = new ArrayList<>(Stream.of(Kind.values()).filter(Kind::isOrdinary).toList());
+    String inner = null;
+    for (int i = 0; i < count; i++) {
+      Form form = Form.values()[random.nextInt(Form.values().length)];
+      Collections.shuffle(kinds, random);
+      List<Kind> drawn = kinds.subList(0, 1 + random.nextInt(5));
+      List<Enum<?>> parts = new ArrayList<>(drawn);
+      List<Field> fields = new ArrayList<>(drawn.stream().map(Field::of).toList());
+      boolean nests = inner != null && !form.isKotlin() && random.nextBoolean();
+      if (nests) {
+        String type = List.of("%s", "List<%s>", "Map<String, %s>").get(random.nextInt(3));
+        fields.add(new Field("", type.formatted(inner), "", "innerPart", null));
+        parts.addAll(partsByName.get(inner));
+      }
+      String name = add(form, fields, parts);
+      inner = form.isKotlin() || nests ? null : name;
+    }
+    return this;
+  }
+
+  private String add(Form form, List<Field> fields, List<? extends Enum<?>> others)
+      throws IOException {
+    String name = "C" + partsByName.size();
+    Set<Enum<?>> parts = new LinkedHashSet<>(List.of(form));
+    parts.addAll(others);
+    partsByName.put(name, parts);
+    StringBuilder source = new StringBuilder("package generated;\n");
+    IMPORTS.forEach(each -> source.append("import ").append(each).append(";\n"));
+    source.append(form.source(name, fields));
+    Files.createDirectories(folder.resolve("generated"));
+    Files.writeString(
+        folder.resolve("generated/" + name + (form.isKotlin() ? ".kt" : ".java")), source);
+    return name;
+  }
+
+  List<Sample> compile() throws IOException, ClassNotFoundException {
+    ClassLoader loader = Compilers.compile(folder);
+    List<Sample> samples = new ArrayList<>();
+    for (var each : partsByName.entrySet()) {
+      samples.add(new Sample(loader.loadClass("generated." + each.getKey()), each.getValue()));
+    }
+    return samples;
+  }
+}

@@ -1,0 +1,64 @@
+package io.floatvalve.json;
+
+import static io.floatvalve.json.Outcome.End.CHANGED;
+import static io.floatvalve.json.Outcome.End.NOT_READ;
+
+import io.floatvalve.json.Difference.Promise;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** A difference from a peer that is intended, with the words in which the manual names it. */
+record Rule(String page, String words, Predicate<Difference> explains) {
+  static final List<Rule> ALL =
+      List.of(
+          new Rule(
+              "spring-boot.md",
+              "| `customer_name` for `customerName`, or `fragile` for `isFragile` |",
+              each -> each.way() == Ours.BOOT_3 && each.peer().contains("snake case")),
+          new Rule(
+              "json.md",
+              "A field that has only a getter is not read if it has another name than the getter",
+              each ->
+                  each.hasAny(Form.FIELDS_WITH_A_PREFIX)
+                      && (each.way() == Ours.BOOT_3
+                          || each.hasAny(Kind.SECOND_CAPITAL, Kind.NUMBER_WITH_SECOND_CAPITAL))),
+          new Rule(
+              "kotlin.md",
+              "It writes the names that Java sees",
+              each ->
+                  each.way() == Ours.JSON_CODEC
+                      && each.promise() == Promise.READ_BY_THE_PEER
+                      && each.peer().equals("Jackson 3")
+                      && each.hasAny(Form.KOTLIN_DATA, Form.KOTLIN_MUTABLE)
+                      && each.hasAny(
+                          Kind.BOOLEAN_WITH_IS, Kind.BOXED_WITH_IS, Kind.ACRONYM_WITH_IS)),
+          new Rule(
+              "json.md",
+              "Publishing does not check that the class can be read",
+              each ->
+                  each.promise() == Promise.ROUND_TRIP
+                      && each.ends(NOT_READ)
+                      && each.isOf("Bind", "Bot", "CurrentIntent", "S3Entity", "S3ObjectEntity")),
+          new Rule(
+              "json.md",
+              "The codec cannot check what a class does in its own setters",
+              each ->
+                  each.promise() == Promise.ROUND_TRIP
+                      && (each.says("streamViewType")
+                          || (each.ends(CHANGED)
+                              && each.isOf(
+                                  "ContainerConfig",
+                                  "ExposedPorts",
+                                  "Info",
+                                  "Volumes",
+                                  "VolumesRW")))),
+          new Rule(
+              "json.md",
+              "Publishing fails for a class that would be written as `{}`",
+              each -> each.way() == Ours.BOOT_3 && each.isOf("DockerObjectAccessor")));
+
+  @Override
+  public String toString() {
+    return page + ": " + words;
+  }
+}
