@@ -18,6 +18,7 @@ public abstract class ConsumerContract extends Contract
         PullContract,
         BatchContract,
         RelayContract,
+        EarlyAckContract,
         ConsumerLimitsContract,
         ConsumerCloseContract,
         MonitoringContract {
