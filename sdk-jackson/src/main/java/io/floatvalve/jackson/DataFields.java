@@ -1,57 +1,85 @@
 package io.floatvalve.jackson;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import java.util.HashSet;
-import java.util.Locale;
-import java.util.Set;
+import io.floatvalve.internal.json.ClassRules;
+import io.floatvalve.internal.json.Spellings;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import tools.jackson.databind.AnnotationIntrospector;
+import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.JavaType;
+import tools.jackson.databind.PropertyName;
 import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.deser.SettableBeanProperty;
+import tools.jackson.databind.deser.bean.BeanDeserializerBase;
 import tools.jackson.databind.introspect.AnnotatedClass;
-import tools.jackson.databind.introspect.AnnotatedField;
-import tools.jackson.databind.introspect.AnnotatedMethod;
+import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.introspect.ClassIntrospector;
+import tools.jackson.databind.util.NameTransformer;
 
-/** Finds the fields in which a class keeps its data. */
+/** Asks Jackson for the fields in which a class keeps its data. */
 final class DataFields {
   private DataFields() {}
 
-  /** Returns the names that the fields have in the JSON. */
-  static Stream<String> namesOf(JavaType type, MapperConfig<?> config) {
+  static Stream<BeanPropertyDefinition> of(JavaType type, MapperConfig<?> config) {
     ClassIntrospector classes = config.classIntrospectorInstance();
     return classes
         .introspectForDeserialization(type, classes.introspectClassAnnotations(type))
         .findProperties()
-        .stream()
-        .map(BeanPropertyDefinition::getName);
+        .stream();
   }
 
-  /** Returns false for a class that only marks an event, or tells Jackson to ignore each field. */
+  /** Returns the names that the fields have in the JSON. */
+  static Stream<String> namesOf(JavaType type, MapperConfig<?> config) {
+    return of(type, config).map(BeanPropertyDefinition::getName);
+  }
+
   static boolean existIn(AnnotatedClass type, MapperConfig<?> config) {
     AnnotationIntrospector annotations = config.getAnnotationIntrospector();
-    Set<String> ignored = new HashSet<>();
-    JsonIgnoreProperties.Value named = config.getDefaultPropertyIgnorals(type.getRawType(), type);
-    if (named != null) {
-      named.getIgnored().forEach(name -> ignored.add(withoutPrefix(name)));
-    }
-    for (AnnotatedMethod each : type.memberMethods()) {
-      if (annotations.hasIgnoreMarker(config, each)) {
-        ignored.add(withoutPrefix(each.getName()));
-      }
-    }
-    for (AnnotatedField each : type.fields()) {
-      if (!each.isTransient()
-          && !annotations.hasIgnoreMarker(config, each)
-          && !ignored.contains(withoutPrefix(each.getName()))) {
-        return true;
-      }
-    }
-    return false;
+    Stream<String> annotated =
+        Stream.<AnnotatedMember>concat(stream(type.memberMethods()), stream(type.fields()))
+            .filter(each -> annotations.hasIgnoreMarker(config, each))
+            .map(AnnotatedMember::getName);
+    return ClassRules.hasData(
+        stream(type.fields()).filter(each -> !each.isTransient()).map(AnnotatedMember::getName),
+        Stream.concat(annotated, ignoredIn(type, config).getIgnored().stream()));
   }
 
-  private static String withoutPrefix(String name) {
-    return name.replaceFirst("^(get|set|is)(?=[A-Z])", "").toLowerCase(Locale.ROOT);
+  static Spellings spellings(
+      BeanDeserializerBase standard, BeanDescription bean, MapperConfig<?> config) {
+    var spellings = new Spellings.Builder(existIn(bean.getClassInfo(), config));
+    standard.properties().forEachRemaining(each -> add(each, config, spellings));
+    KotlinNames.forEachWritten(bean, spellings::addSpelling);
+    bean.getIgnoredPropertyNames().forEach(spellings::addIgnored);
+    ignoredIn(bean.getClassInfo(), config)
+        .findIgnoredForDeserialization()
+        .forEach(spellings::addIgnored);
+    return spellings.build();
+  }
+
+  private static void add(
+      SettableBeanProperty field, MapperConfig<?> config, Spellings.Builder spellings) {
+    AnnotatedMember member = field.getMember();
+    NameTransformer unwrapped =
+        member == null
+            ? null
+            : config.getAnnotationIntrospector().findUnwrappingNameTransformer(config, member);
+    if (unwrapped != null) {
+      spellings.addUnwrapped(namesOf(field.getType(), config).map(unwrapped::transform));
+    } else {
+      Stream<String> aliases = field.findAliases(config).stream().map(PropertyName::getSimpleName);
+      spellings.addField(field.getName(), field.getType().getRawClass(), aliases);
+    }
+  }
+
+  private static JsonIgnoreProperties.Value ignoredIn(AnnotatedClass type, MapperConfig<?> config) {
+    return JsonIgnoreProperties.Value.merge(
+        JsonIgnoreProperties.Value.empty(),
+        config.getDefaultPropertyIgnorals(type.getRawType(), type));
+  }
+
+  private static <T> Stream<T> stream(Iterable<T> members) {
+    return StreamSupport.stream(members.spliterator(), false);
   }
 }

@@ -2,7 +2,11 @@ package io.floatvalve.jackson;
 
 import io.floatvalve.internal.codec.JsonError;
 import io.floatvalve.internal.codec.JsonMapping;
+import io.floatvalve.internal.json.ObjectNames;
+import io.floatvalve.internal.json.Outline;
+import io.floatvalve.internal.json.RuleViolation;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -26,11 +30,15 @@ final class Jackson3Mapping implements JsonMapping {
   private final Function<Object, byte[]> writer;
   private final ObjectReader reader;
 
+  /** An {@link ObjectDeserializer} creates a {@link DecimalParser} itself. */
+  private final boolean hasOwnParser;
+
   Jackson3Mapping(Mappers mappers, JavaType type) {
     this.mappers = mappers;
     this.type = type;
     writer = writerOf(mappers.writing(), type);
     reader = mappers.reading().readerFor(type);
+    hasOwnParser = inspect((found, context) -> found instanceof ObjectDeserializer);
   }
 
   /**
@@ -63,15 +71,20 @@ final class Jackson3Mapping implements JsonMapping {
 
   @Override
   public boolean callsConstructor() {
+    return inspect(
+        (found, context) ->
+            (found instanceof ObjectDeserializer ? found.getDelegatee() : found)
+                    instanceof BeanDeserializer own
+                && type.hasRawClass(own.handledType())
+                && context.introspectBeanDescription(type).getFactoryMethods().isEmpty());
+  }
+
+  private boolean inspect(BiPredicate<ValueDeserializer<?>, DeserializationContext> test) {
     try (JsonParser parser = reader.createParser("")) {
       DeserializationContext context = (DeserializationContext) parser.objectReadContext();
-      ValueDeserializer<?> found = context.findRootValueDeserializer(type);
-      ValueDeserializer<?> own = found instanceof ObjectDeserializer ? found.getDelegatee() : found;
-      return own instanceof BeanDeserializer
-          && type.hasRawClass(own.handledType())
-          && context.introspectBeanDescription(type).getFactoryMethods().isEmpty();
+      return test.test(context.findRootValueDeserializer(type), context);
     } catch (JacksonException e) {
-      return false;
+      return false; // such a class can still be written
     }
   }
 
@@ -85,9 +98,7 @@ final class Jackson3Mapping implements JsonMapping {
   public byte[] write(Object value) {
     try {
       return writer.apply(value);
-    } catch (RuleViolation e) {
-      throw explain(e);
-    } catch (JacksonException e) {
+    } catch (JacksonException | RuleViolation e) {
       throw pathOf(e).insteadOfWriting(e);
     }
   }
@@ -95,17 +106,24 @@ final class Jackson3Mapping implements JsonMapping {
   @Override
   public @Nullable Object read(byte[] json) {
     try {
-      return reader.readValue(json);
-    } catch (RuntimeException e) { // a renamed field may have taken the place of the exact one
-      return readLookingAhead(json);
+      return hasOwnParser ? reader.readValue(json) : read(reader, reader.createParser(json));
+    } catch (RuntimeException e) {
+      if (!ObjectNames.needsOutline(e)) {
+        throw explain(e);
+      }
+    }
+    try {
+      Outline outline = Outlines.of(json, reader);
+      return read(
+          reader.withAttribute(Outline.class, outline), Outlines.copy(json, reader, outline));
+    } catch (RuntimeException e) {
+      throw explain(e);
     }
   }
 
-  private @Nullable Object readLookingAhead(byte[] json) {
-    try {
-      return reader.withAttribute(RenamingParser.LOOK_AHEAD, true).readValue(json);
-    } catch (RuntimeException e) {
-      throw explain(e);
+  private static @Nullable Object read(ObjectReader reader, JsonParser parser) {
+    try (parser) {
+      return reader.readValue(new DecimalParser(parser));
     }
   }
 
@@ -123,9 +141,7 @@ final class Jackson3Mapping implements JsonMapping {
 
   private IllegalArgumentException explain(RuntimeException thrown) {
     JsonError error = pathOf(thrown);
-    if (thrown instanceof RuleViolation e) {
-      return error.because(e.getOriginalMessage());
-    } else if (thrown instanceof InvalidDefinitionException e && e.getType() != null) {
+    if (thrown instanceof InvalidDefinitionException e && e.getType() != null) {
       return error.insteadOf(e, e.getType().getRawClass());
     }
     return error.insteadOf(

@@ -9,12 +9,8 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.floatvalve.Message;
-import io.floatvalve.jackson.Models.At;
-import io.floatvalve.jackson.Models.Count;
-import io.floatvalve.jackson.Models.Doc;
-import io.floatvalve.jackson.Models.Offset;
-import io.floatvalve.jackson.Models.Stock;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TimeZone;
@@ -35,6 +31,16 @@ import tools.jackson.databind.module.SimpleModule;
 /** What the application has told Jackson comes before the rules of the codec. */
 final class ApplicationMapperTest {
   record Customer(String customerName) {}
+
+  record Count(int v) {}
+
+  record At(Instant at) {}
+
+  record Offset(OffsetDateTime at) {}
+
+  record Doc(String id, String name) {}
+
+  record Stock(String sku, int quantity) {}
 
   @JsonIgnoreProperties("_id")
   record Row(String id, String name) {}

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.floatvalve.Message;
@@ -18,7 +17,6 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.zip.GZIPOutputStream;
-import kotlin.jvm.internal.DefaultConstructorMarker;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -149,54 +147,6 @@ final class ForeignJsonTest {
     assertThat(read(Bean.class, "{}").items).isEqualTo(7);
     assertThatThrownBy(() -> read(Order.class, "{'items':1,'paid':null}"))
         .hasMessageContaining("paid");
-  }
-
-  /** What Kotlin makes of {@code (val id: String, val isFragile: Boolean, val count: Int = 7)}. */
-  static final class Parcel {
-    private final String id;
-    private final boolean isFragile;
-    private final int count;
-
-    @JsonCreator // Kotlin needs none, because its second constructor is synthetic
-    public Parcel(String id, boolean isFragile, int count) {
-      this.id = Objects.requireNonNull(id, "id is missing");
-      this.isFragile = isFragile;
-      this.count = count;
-    }
-
-    @SuppressWarnings({"UnusedMethod", "UnusedVariable"}) // the codec calls it
-    private Parcel(String id, boolean fragile, int count, int mask, DefaultConstructorMarker m) {
-      this(id, fragile, (mask & 4) == 0 ? count : 7);
-    }
-
-    public String getId() {
-      return id;
-    }
-
-    public boolean isFragile() {
-      return isFragile;
-    }
-
-    public int getCount() {
-      return count;
-    }
-  }
-
-  @Test
-  void missingFieldOfAKotlinClass_hasItsDefault() {
-    assertThat(read(Parcel.class, "{'id':'1','isFragile':true}"))
-        .returns(7, Parcel::getCount)
-        .returns(true, Parcel::isFragile);
-    assertThat(read(Parcel.class, "{'ID':'1'}").getCount()).isEqualTo(7);
-    assertThat(read(Parcel.class, "{'id':'1','count':0}").getCount()).isZero();
-    assertThatThrownBy(() -> read(Parcel.class, "{}")).hasMessageContaining("id is missing");
-  }
-
-  @Test
-  void booleanThatIsWrittenWithoutItsPrefix_isRead() {
-    var codec = JsonCodec.of(Parcel.class);
-
-    assertThat(codec.decode(codec.encode(new Parcel("1", true, 2))).isFragile()).isTrue();
   }
 
   private static <T> T read(Class<T> type, String json) {

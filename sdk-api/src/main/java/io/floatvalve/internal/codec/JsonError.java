@@ -1,7 +1,8 @@
 package io.floatvalve.internal.codec;
 
+import io.floatvalve.internal.json.Causes;
+import io.floatvalve.internal.json.RuleViolation;
 import java.lang.reflect.Field;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -14,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * so this class uses only the kind of the error and the names that the application has declared.
  */
 public final class JsonError {
-  private static final int MAX_CAUSES = 16;
   private static final String BAD_CLASS = "InvalidDefinitionException";
   private static final String BAD_VALUE = "InvalidFormatException";
 
@@ -83,7 +83,7 @@ public final class JsonError {
   }
 
   /** Returns the exception for a problem whose text has no part of the payload. */
-  public IllegalArgumentException because(String problem) {
+  private IllegalArgumentException because(String problem) {
     return new IllegalArgumentException(path + ": " + problem);
   }
 
@@ -92,12 +92,15 @@ public final class JsonError {
    * own code has thrown one.
    */
   public IllegalArgumentException insteadOf(Throwable thrown, @Nullable Class<?> target) {
-    return ofApplication(thrown).orElseGet(() -> ofJackson(thrown, target));
+    return ofRule(thrown)
+        .or(() -> ofApplication(thrown))
+        .orElseGet(() -> ofJackson(thrown, target));
   }
 
   /** Like {@link #insteadOf}, for a value that cannot be written. */
   public IllegalArgumentException insteadOfWriting(Throwable thrown) {
-    return ofApplication(thrown)
+    return ofRule(thrown)
+        .or(() -> ofApplication(thrown))
         .orElseGet(
             () ->
                 because(
@@ -106,16 +109,18 @@ public final class JsonError {
                         .formatted(thrown.getClass().getSimpleName())));
   }
 
+  private Optional<IllegalArgumentException> ofRule(Throwable thrown) {
+    return Causes.of(thrown).stream()
+        .filter(RuleViolation.class::isInstance)
+        .findFirst()
+        .map(rule -> because(String.valueOf(rule.getMessage())));
+  }
+
   private Optional<IllegalArgumentException> ofApplication(Throwable thrown) {
-    return causesOf(thrown).stream()
+    return Causes.of(thrown).stream()
         .filter(JsonError::isFromApplication)
         .findFirst()
         .map(own -> new IllegalArgumentException(path + ": " + own, own));
-  }
-
-  /** Returns the exception itself, and then its causes. */
-  static List<Throwable> causesOf(Throwable thrown) {
-    return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES).toList();
   }
 
   private IllegalArgumentException ofJackson(Throwable thrown, @Nullable Class<?> target) {
@@ -123,7 +128,7 @@ public final class JsonError {
       return because("the payload has more than one JSON value. Publish each one by itself");
     }
     String kind =
-        causesOf(thrown).stream().flatMap(JsonError::kindsOf).findFirst().orElse(BAD_VALUE);
+        Causes.of(thrown).stream().flatMap(JsonError::kindsOf).findFirst().orElse(BAD_VALUE);
     String problem =
         PROBLEMS
             .getOrDefault(kind, kind)

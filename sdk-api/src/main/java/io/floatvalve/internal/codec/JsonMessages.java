@@ -85,7 +85,12 @@ public final class JsonMessages<T> implements Codec<T> {
     if (json.length == 0) {
       throw new IllegalArgumentException("the payload is empty");
     }
-    Object value = mapping.read(json);
+    Object value;
+    try {
+      value = mapping.read(json);
+    } catch (StackOverflowError e) { // Jackson 2 allows more levels than a stack may hold
+      throw new IllegalArgumentException("the JSON is too long or too deep for the thread's stack");
+    }
     if (value == null) {
       throw new IllegalArgumentException("the payload is the JSON value null");
     }

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.codec;
 
+import io.floatvalve.internal.json.Causes;
 import io.floatvalve.internal.util.RedactedException;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -30,7 +31,7 @@ public final class LibraryErrors {
 
   private static RedactedException redact(
       Throwable thrown, BiFunction<JsonError, Throwable, Exception> explain) {
-    List<Throwable> chain = JsonError.causesOf(thrown);
+    List<Throwable> chain = Causes.of(thrown);
     String kinds =
         chain.stream()
             .map(each -> each.getClass().getSimpleName())

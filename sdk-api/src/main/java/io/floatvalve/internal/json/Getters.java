@@ -1,0 +1,68 @@
+package io.floatvalve.internal.json;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Member;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Connects accessors with their fields, where Jackson would derive another name from them. */
+public final class Getters {
+  private Getters() {}
+
+  /**
+   * Returns "eTag" for {@code geteTag} and {@code seteTag}, which is how IDEs name them. Jackson 3
+   * takes them for other methods, and would leave the field out.
+   */
+  public static @Nullable String fieldOfIdeAccessor(Member member) {
+    String name = member.getName();
+    return member instanceof Method method
+            && name.matches("(get|set|is)[a-z][A-Z].*")
+            && method.getParameterCount() == (name.startsWith("set") ? 1 : 0)
+            && !method.getDeclaringClass().isRecord()
+        ? name.replaceFirst("get|set|is", "")
+        : null;
+  }
+
+  /**
+   * Returns "isGift" for the getter {@code isGift}, or "eTag" for {@code getETag}, if only the
+   * field can take the value. Jackson sets a private field only if it knows its getter.
+   */
+  public static @Nullable String fieldWithoutSetter(Member member) {
+    if (!(member instanceof Method getter)
+        || getter.getParameterCount() > 0
+        || getter.getDeclaringClass().isRecord()) {
+      return null;
+    }
+    return Stream.of(getter.getDeclaringClass().getDeclaredFields())
+        .filter(each -> (each.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0)
+        .filter(each -> isMisnamed(getter, each) && !hasOtherWayIn(each))
+        .map(Field::getName)
+        .findFirst()
+        .orElse(null);
+  }
+
+  private static boolean isMisnamed(Method getter, Field field) {
+    String name = field.getName();
+    return getter.getReturnType() == field.getType()
+        && (name.matches("is[A-Z].*") && field.getType() == boolean.class
+            ? getter.getName().equals(name)
+            : name.matches(".?[A-Z].*") && getter.getName().matches("(?i)(get|is)\\Q" + name));
+  }
+
+  private static boolean hasOtherWayIn(Field field) {
+    Class<?> owner = field.getDeclaringClass();
+    String name = field.getName();
+    return Modifier.isPublic(field.getModifiers())
+        || Stream.of(field.getAnnotations())
+            .anyMatch(each -> each.annotationType().getSimpleName().equals("JsonProperty"))
+        || Stream.of(owner.getDeclaredMethods())
+            .map(Method::getName)
+            .anyMatch(each -> each.startsWith("set") && Spellings.areAlike(each.substring(3), name))
+        || Stream.of(owner.getDeclaredConstructors())
+            .flatMap(each -> Stream.of(each.getParameters()))
+            .anyMatch(
+                each -> !each.getName().equals(name) && Spellings.areAlike(each.getName(), name));
+  }
+}

@@ -1,0 +1,170 @@
+package io.floatvalve.internal.json;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The names under which the fields of one class are read. Besides its exact name and its aliases, a
+ * field has other spellings: with another case, other separators, or with or without the "is" of a
+ * boolean.
+ */
+public final class Spellings {
+  record Field(String name, int index) {}
+
+  /** The fields that a name can mean. "paid" means "isPaid" only if its value is a boolean. */
+  record Candidates(List<Field> fields, boolean needBoolean) {}
+
+  /** The name that has first been seen at one position of an object, and its exact field. */
+  private record Usual(String name, @Nullable Field field) {}
+
+  private final Map<String, Field> exact;
+  private final Map<String, Candidates> similar;
+  private final boolean needsKnownName;
+  private final @Nullable String firstName;
+
+  /** Threads may overwrite each other's entries, which are immutable and equally right. */
+  private final @Nullable Usual[] usual;
+
+  private Spellings(Builder builder) {
+    Map<String, Candidates> byStem = new HashMap<>(builder.booleansByStem);
+    byStem.putAll(builder.byStem);
+    for (String name : builder.exact.keySet()) { // saves finding the stem of the common spellings
+      String snake = name.replaceAll("\\B[A-Z]", "_$0").toLowerCase(Locale.ROOT);
+      String pascal =
+          name.isEmpty() ? name : Character.toUpperCase(name.charAt(0)) + name.substring(1);
+      Stream.of(snake, pascal).forEach(each -> byStem.putIfAbsent(each, byStem.get(stem(each))));
+    }
+    exact = builder.exact;
+    similar = byStem;
+    usual = new Usual[exact.size()];
+    needsKnownName = builder.needsKnownName;
+    firstName = builder.firstName;
+  }
+
+  /** Collects what Jackson knows about a class. */
+  public static final class Builder {
+    private final Map<String, Field> exact = new HashMap<>();
+    private final Map<String, Candidates> byStem = new HashMap<>();
+    private final Map<String, Candidates> booleansByStem = new HashMap<>();
+    private boolean needsKnownName;
+    private @Nullable String firstName;
+
+    /** The argument is false for a class without data, which can be read from any object. */
+    public Builder(boolean hasData) {
+      needsKnownName = hasData;
+    }
+
+    public void addField(String name, Class<?> type, Stream<String> aliases) {
+      Field field = addExact(name);
+      if (firstName == null) {
+        firstName = name;
+      }
+      addSpelling(name, name);
+      aliases.forEach(each -> exact.putIfAbsent(each, field));
+      if (type == boolean.class || type == Boolean.class) {
+        boolean prefixed = hasIs(name);
+        String other = prefixed ? name.substring(2) : "is" + name;
+        booleansByStem.putIfAbsent(stem(other), new Candidates(List.of(field), prefixed));
+      }
+    }
+
+    /** Adds the names of a class with {@code @JsonUnwrapped}, which may also accept any other. */
+    public void addUnwrapped(Stream<String> names) {
+      needsKnownName = false;
+      names.forEach(name -> addSpelling(name, addExact(name).name()));
+    }
+
+    /** A name that the class ignores is no other spelling of a field. */
+    public void addIgnored(String name) {
+      addExact(name);
+    }
+
+    /** Does nothing if the class has no field with the exact name. */
+    public void addSpelling(String spelling, String exactName) {
+      Field field = exact.get(exactName);
+      if (field != null) {
+        List<Field> fields =
+            byStem
+                .computeIfAbsent(stem(spelling), unused -> new Candidates(new ArrayList<>(), false))
+                .fields();
+        if (!fields.contains(field)) {
+          fields.add(field);
+        }
+      }
+    }
+
+    private Field addExact(String name) {
+      return exact.computeIfAbsent(name, unused -> new Field(name, exact.size()));
+    }
+
+    public Spellings build() {
+      return new Spellings(this);
+    }
+  }
+
+  /** Returns whether one name is another spelling of the other, such as "gift" of "isGift". */
+  public static boolean areAlike(String one, String other) {
+    return stem(withoutIs(one)).equals(stem(withoutIs(other)));
+  }
+
+  private static String withoutIs(String name) {
+    return hasIs(name) ? name.substring(2) : name;
+  }
+
+  private static boolean hasIs(String name) {
+    return name.matches("[iI]s[^a-z].*");
+  }
+
+  private static String stem(String name) {
+    char[] letters = name.toCharArray();
+    int length = 0;
+    for (char each : letters) {
+      if (each != '_' && each != '-' && each != ' ') {
+        letters[length++] = Character.toLowerCase(each);
+      }
+    }
+    return new String(letters, 0, length);
+  }
+
+  /** Returns a number above the index of each field. */
+  int size() {
+    return exact.size();
+  }
+
+  /** Returns the name of the first field that can be set, or null if there is none. */
+  @Nullable String firstName() {
+    return firstName;
+  }
+
+  @Nullable Field exact(String name) {
+    return exact.get(name);
+  }
+
+  /** Most objects have their names in the same order, and comparing one is faster than a map. */
+  @Nullable Field exact(String name, int position) {
+    if (position < usual.length) {
+      Usual expected = usual[position];
+      if (expected == null) {
+        usual[position] = new Usual(name, exact(name));
+      } else if (expected.name().equals(name)) {
+        return expected.field();
+      }
+    }
+    return exact(name);
+  }
+
+  @Nullable Candidates similarTo(String name) {
+    Candidates known = similar.get(name);
+    return known != null ? known : similar.get(stem(name));
+  }
+
+  /** Returns whether an object with only other names would leave this class without its data. */
+  boolean needsKnownName() {
+    return needsKnownName;
+  }
+}

@@ -1,0 +1,89 @@
+package io.floatvalve.jackson;
+
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import io.floatvalve.internal.json.Spellings;
+import java.lang.reflect.Field;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.AnnotationIntrospector;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.cfg.ConstructorDetector;
+import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
+import tools.jackson.databind.introspect.NopAnnotationIntrospector;
+import tools.jackson.databind.introspect.PotentialCreator;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Chooses a constructor as Jackson 2 does. That is the one without parameters, because any other
+ * skips the initial values and the setters. It need not be public, as with Lombok's builders.
+ *
+ * <p>The exception is a class with data that only its other constructor can set.
+ */
+@SuppressWarnings("serial") // the mapper is never serialised
+final class Constructors extends NopAnnotationIntrospector {
+  private final DeserializationConfig withoutException;
+
+  private Constructors(DeserializationConfig withoutException) {
+    this.withoutException = withoutException;
+  }
+
+  /** Leaves each setting alone that the application has changed. */
+  static JsonMapper.Builder configure(JsonMapper.Builder mapper, DeserializationConfig original) {
+    if (original.getConstructorDetector() == ConstructorDetector.DEFAULT) {
+      mapper.constructorDetector(
+          ConstructorDetector.DEFAULT.withAllowImplicitWithDefaultConstructor(false));
+      Constructors exception = new Constructors(mapper.build().deserializationConfig());
+      mapper.annotationIntrospector(
+          AnnotationIntrospector.pair(mapper.annotationIntrospector(), exception));
+    }
+    return mapper.changeDefaultVisibility(
+        each ->
+            each.withCreatorVisibility(Visibility.PUBLIC_ONLY) == each
+                ? each.withCreatorVisibility(Visibility.ANY)
+                : each);
+  }
+
+  @Override
+  public @Nullable PotentialCreator findPreferredCreator(
+      MapperConfig<?> config,
+      AnnotatedClass type,
+      List<PotentialCreator> constructors,
+      List<PotentialCreator> factories,
+      Optional<PotentialCreator> withoutParameters) {
+    if (withoutParameters.isEmpty() || constructors.size() != 1) {
+      return null;
+    }
+    PotentialCreator other = constructors.get(0).introspectParamNames(config);
+    if (!other.creator().isPublic() || !other.hasNameOrInjectForAllParams(config)) {
+      return null;
+    }
+    List<BeanPropertyDefinition> fields = DataFields.of(type.getType(), withoutException).toList();
+    return IntStream.range(0, other.paramCount())
+            .mapToObj(other::implicitNameSimple)
+            .anyMatch(name -> name != null && needsParameter(name, other, type, fields))
+        ? other
+        : null;
+  }
+
+  private static boolean needsParameter(
+      String name,
+      PotentialCreator constructor,
+      AnnotatedClass type,
+      List<BeanPropertyDefinition> fields) {
+    List<BeanPropertyDefinition> alike =
+        fields.stream().filter(each -> Spellings.areAlike(each.getInternalName(), name)).toList();
+    if (!alike.isEmpty()) {
+      return alike.stream().noneMatch(each -> each.hasSetter() || each.hasField());
+    }
+    // Jackson passes a single parameter the whole value, unless it knows the field.
+    return constructor.paramCount() > 1
+        && Stream.of(type.getRawType().getDeclaredFields())
+            .map(Field::getName)
+            .anyMatch(each -> Spellings.areAlike(each, name));
+  }
+}

@@ -1,0 +1,59 @@
+package io.floatvalve.jackson;
+
+import io.floatvalve.internal.json.ClassRules;
+import io.floatvalve.internal.json.RuleViolation;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.deser.std.DelegatingDeserializer;
+import tools.jackson.databind.jsontype.TypeSerializer;
+
+/** These throw only for a value, because a class may be used in one direction, or with nulls. */
+final class Refusals {
+  private Refusals() {}
+
+  static ValueSerializer<Object> ofWriting(String problem) {
+    return new ValueSerializer<>() {
+      @Override
+      public void serialize(Object value, JsonGenerator json, SerializationContext context) {
+        throw new RuleViolation(problem);
+      }
+
+      @Override
+      public void serializeWithType(
+          Object value, JsonGenerator json, SerializationContext context, TypeSerializer types) {
+        throw new RuleViolation(problem);
+      }
+    };
+  }
+
+  static ValueDeserializer<Object> ofReading(String problem) {
+    return new ValueDeserializer<>() {
+      @Override
+      public Object deserialize(JsonParser parser, DeserializationContext context) {
+        throw new RuleViolation(problem);
+      }
+    };
+  }
+
+  static ValueDeserializer<?> ofObjectIdAsObject(ValueDeserializer<?> standard) {
+    return new DelegatingDeserializer(standard) {
+      @Override
+      protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> other) {
+        return ofObjectIdAsObject(other);
+      }
+
+      @Override
+      public Object deserialize(JsonParser parser, DeserializationContext context) {
+        if (parser.hasToken(JsonToken.START_OBJECT)) {
+          throw ClassRules.objectIdAsObject();
+        }
+        return super.deserialize(parser, context);
+      }
+    };
+  }
+}
