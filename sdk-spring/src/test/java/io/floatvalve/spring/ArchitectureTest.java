@@ -27,7 +27,8 @@ final class ArchitectureTest {
           "listener",
           "argument",
           "connection",
-          "properties");
+          "properties",
+          "json");
 
   @Test
   void eachInternalPackage_isListed() throws IOException {

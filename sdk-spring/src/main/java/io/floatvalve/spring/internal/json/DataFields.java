@@ -1,0 +1,76 @@
+package io.floatvalve.spring.internal.json;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.databind.AnnotationIntrospector;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.PropertyName;
+import com.fasterxml.jackson.databind.cfg.MapperConfig;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
+import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
+import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
+import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
+import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
+import com.fasterxml.jackson.databind.util.NameTransformer;
+import io.floatvalve.internal.json.ClassRules;
+import io.floatvalve.internal.json.Spellings;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+
+/** Asks Jackson for the fields in which a class keeps its data. */
+final class DataFields {
+  private DataFields() {}
+
+  /** Returns the names that the fields have in the JSON. */
+  static Stream<String> namesOf(JavaType type, DeserializationConfig config) {
+    return config.introspect(type).findProperties().stream().map(BeanPropertyDefinition::getName);
+  }
+
+  static boolean existIn(AnnotatedClass type, MapperConfig<?> config) {
+    AnnotationIntrospector annotations = config.getAnnotationIntrospector();
+    Stream<String> annotated =
+        Stream.<AnnotatedMember>concat(stream(type.memberMethods()), stream(type.fields()))
+            .filter(each -> annotations.hasIgnoreMarker(each))
+            .map(AnnotatedMember::getName);
+    return ClassRules.hasData(
+        stream(type.fields()).filter(each -> !each.isTransient()).map(AnnotatedMember::getName),
+        Stream.concat(annotated, ignoredIn(type, config).getIgnored().stream()));
+  }
+
+  static Spellings spellings(
+      BeanDeserializerBase standard, BeanDescription bean, DeserializationConfig config) {
+    var spellings = new Spellings.Builder(existIn(bean.getClassInfo(), config));
+    standard.properties().forEachRemaining(each -> add(each, config, spellings));
+    bean.getIgnoredPropertyNames().forEach(spellings::addIgnored);
+    ignoredIn(bean.getClassInfo(), config)
+        .findIgnoredForDeserialization()
+        .forEach(spellings::addIgnored);
+    return spellings.build();
+  }
+
+  private static void add(
+      SettableBeanProperty field, DeserializationConfig config, Spellings.Builder spellings) {
+    AnnotatedMember member = field.getMember();
+    NameTransformer unwrapped =
+        member == null
+            ? null
+            : config.getAnnotationIntrospector().findUnwrappingNameTransformer(member);
+    if (unwrapped != null) {
+      spellings.addUnwrapped(namesOf(field.getType(), config).map(unwrapped::transform));
+    } else {
+      Stream<String> aliases = field.findAliases(config).stream().map(PropertyName::getSimpleName);
+      spellings.addField(field.getName(), field.getType().getRawClass(), aliases);
+    }
+  }
+
+  private static JsonIgnoreProperties.Value ignoredIn(AnnotatedClass type, MapperConfig<?> config) {
+    return JsonIgnoreProperties.Value.merge(
+        JsonIgnoreProperties.Value.empty(),
+        config.getDefaultPropertyIgnorals(type.getRawType(), type));
+  }
+
+  private static <T> Stream<T> stream(Iterable<T> members) {
+    return StreamSupport.stream(members.spliterator(), false);
+  }
+}

@@ -1,0 +1,137 @@
+package io.floatvalve.spring.internal.json;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.deser.BeanDeserializer;
+import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
+import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import io.floatvalve.Codec;
+import io.floatvalve.internal.codec.JsonError;
+import io.floatvalve.internal.codec.JsonMapping;
+import io.floatvalve.internal.codec.JsonMessages;
+import io.floatvalve.internal.json.ObjectNames;
+import io.floatvalve.internal.json.Outline;
+import io.floatvalve.internal.json.RuleViolation;
+import java.io.IOException;
+import java.lang.reflect.Type;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Writes and reads one type with Jackson 2. */
+public final class Jackson2Mapping implements JsonMapping {
+  private final ObjectMapper mapper;
+  private final JavaType type;
+  private final ObjectWriter writer;
+  private final ObjectReader reader;
+
+  /** An {@link ObjectDeserializer} creates a {@link DecimalParser} itself. */
+  private final boolean hasOwnParser;
+
+  private Jackson2Mapping(ObjectMapper mapper, JavaType type) {
+    this.mapper = mapper;
+    this.type = type;
+    reader = mapper.readerFor(type);
+    hasOwnParser = findDeserializer() instanceof ObjectDeserializer;
+    // A generic type needs the declaration for the type information of its content. Other values
+    // are written as their own class, so that a subclass keeps its fields.
+    writer =
+        type.isContainerType() || (type.hasGenericTypes() && type.isFinal())
+            ? mapper.writerFor(type)
+            : mapper.writer();
+  }
+
+  /** Takes an {@code Object}, so that its caller loads without Jackson 2. */
+  public static Function<Type, Codec<?>> codecs(Object objectMapper) {
+    Supplier<ObjectMapper> copy =
+        SingletonSupplier.of(() -> new MapperWithRules((ObjectMapper) objectMapper));
+    return declared -> {
+      JavaType type = copy.get().constructType(declared);
+      return new JsonMessages<>(type.getRawClass(), new Jackson2Mapping(copy.get(), type));
+    };
+  }
+
+  @Override
+  public boolean callsConstructor() {
+    JsonDeserializer<?> found = findDeserializer();
+    return (found instanceof ObjectDeserializer ? found.getDelegatee() : found)
+            instanceof BeanDeserializer own
+        && type.hasRawClass(own.handledType())
+        && reader.getConfig().introspect(type).getFactoryMethods().isEmpty();
+  }
+
+  private @Nullable JsonDeserializer<?> findDeserializer() {
+    var context = (DefaultDeserializationContext) mapper.getDeserializationContext();
+    try {
+      return context.createDummyInstance(reader.getConfig()).findRootValueDeserializer(type);
+    } catch (JsonMappingException e) {
+      return null; // such a class can still be written
+    }
+  }
+
+  @Override
+  public JsonMapping forSubclass(Class<?> subclass) {
+    return new Jackson2Mapping(
+        mapper, mapper.getTypeFactory().constructSpecializedType(type, subclass));
+  }
+
+  @Override
+  public byte[] write(Object value) {
+    try {
+      return writer.writeValueAsBytes(value);
+    } catch (IOException | RuleViolation e) {
+      throw pathOf(e).insteadOfWriting(e);
+    }
+  }
+
+  @Override
+  public @Nullable Object read(byte[] json) {
+    try {
+      return hasOwnParser ? reader.readValue(json) : read(reader, reader.createParser(json));
+    } catch (IOException | RuntimeException e) {
+      if (!ObjectNames.needsOutline(e)) {
+        throw explain(e);
+      }
+    }
+    try {
+      Outline outline = Outlines.of(json, reader);
+      return read(
+          reader.withAttribute(Outline.class, outline), Outlines.copy(json, reader, outline));
+    } catch (IOException | RuntimeException e) {
+      throw explain(e);
+    }
+  }
+
+  private static @Nullable Object read(ObjectReader reader, JsonParser parser) throws IOException {
+    try (parser) {
+      return reader.readValue(new DecimalParser(parser));
+    }
+  }
+
+  private JsonError pathOf(Exception thrown) {
+    JsonError error =
+        new JsonError(
+            type.getRawClass(),
+            owner -> DataFields.namesOf(mapper.constructType(owner), reader.getConfig()));
+    if (thrown instanceof JsonMappingException e) {
+      e.getPath().forEach(at -> error.enter(at.getFrom(), at.getFieldName(), at.getIndex()));
+    }
+    return error;
+  }
+
+  private IllegalArgumentException explain(Exception thrown) {
+    JsonError error = pathOf(thrown);
+    if (thrown instanceof InvalidDefinitionException e && e.getType() != null) {
+      return error.insteadOf(e, e.getType().getRawClass());
+    }
+    return error.insteadOf(
+        thrown, thrown instanceof MismatchedInputException e ? e.getTargetType() : null);
+  }
+}

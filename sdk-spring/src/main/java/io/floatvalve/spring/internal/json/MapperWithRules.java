@@ -1,0 +1,50 @@
+package io.floatvalve.spring.internal.json;
+
+import com.fasterxml.jackson.databind.AbstractTypeResolver;
+import com.fasterxml.jackson.databind.AnnotationIntrospector;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.cfg.DeserializerFactoryConfig;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerFactory;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.deser.Deserializers;
+import com.fasterxml.jackson.databind.deser.KeyDeserializers;
+import com.fasterxml.jackson.databind.deser.ValueInstantiators;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+
+/** A copy of the application's mapper. Its method {@code copy} would throw for most subclasses. */
+@SuppressWarnings("serial") // the mapper is never serialised
+final class MapperWithRules extends ObjectMapper {
+  MapperWithRules(ObjectMapper original) {
+    super(original);
+    enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+    if (!_deserializationConfig.hasExplicitTimeZone()) {
+      disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+    }
+    setAnnotationIntrospectors(
+        AnnotationIntrospector.pair(
+            _serializationConfig.getAnnotationIntrospector(), new MemberRules(false)),
+        AnnotationIntrospector.pair(
+            _deserializationConfig.getAnnotationIntrospector(), new MemberRules(true)));
+    _serializerFactory = _serializerFactory.withSerializerModifier(new WritingRules());
+    var factory = (BeanDeserializerFactory) _deserializationContext.getFactory();
+    _deserializationContext =
+        _deserializationContext.with(factory.withConfig(withRules(factory.getFactoryConfig())));
+  }
+
+  /** A module's modifier would run first, but those of the application expect Jackson's classes. */
+  private static DeserializerFactoryConfig withRules(DeserializerFactoryConfig original) {
+    return new DeserializerFactoryConfig(
+        stream(original.deserializers()).toArray(Deserializers[]::new),
+        stream(original.keyDeserializers()).toArray(KeyDeserializers[]::new),
+        Stream.concat(stream(original.deserializerModifiers()), Stream.of(new ReadingRules()))
+            .toArray(BeanDeserializerModifier[]::new),
+        stream(original.abstractTypeResolvers()).toArray(AbstractTypeResolver[]::new),
+        stream(original.valueInstantiators()).toArray(ValueInstantiators[]::new)) {};
+  }
+
+  private static <T> Stream<T> stream(Iterable<T> parts) {
+    return StreamSupport.stream(parts.spliterator(), false);
+  }
+}
