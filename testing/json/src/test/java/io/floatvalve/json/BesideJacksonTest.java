@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Compares our codecs with Jackson 2, Jackson 3 and the last release. Each {@link Difference} must
- * be a {@link Rule} that the manual names, or a known {@link Fault}.
+ * be a {@link Rule} that the manual names.
  */
 @Tag("slow")
 final class BesideJacksonTest {
@@ -24,17 +24,17 @@ final class BesideJacksonTest {
   private static final long SEED = Long.getLong("floatvalve.seed", 2);
 
   @Test
-  void eachDifference_isListed_andEachEntryStillOccurs(@TempDir Path generated, @TempDir Path sdks)
+  void eachDifference_isARule_andEachRuleStillOccurs(@TempDir Path generated, @TempDir Path sdks)
       throws Exception {
     List<Sample> real = PublicSdks.samples(sdks);
     List<Difference> found = compare(real, 1);
     printCounts(real, found);
     found.addAll(
-        compare(new GeneratedClasses(generated).addEachPair().addDrawn(60, 1).compile(), 1));
+        compare(
+            new GeneratedClasses(generated).addEachPair().addWide().addDrawn(60, 1).compile(), 1));
 
     assertThat(real).hasSizeGreaterThan(300);
-    assertAllListed(found);
-    assertThat(Fault.ALL).allMatch(each -> found.stream().anyMatch(each.explains()), "occurs");
+    assertAllAreRules(found);
     assertThat(Rule.ALL).allMatch(each -> found.stream().anyMatch(each.explains()), "occurs");
   }
 
@@ -45,7 +45,7 @@ final class BesideJacksonTest {
     List<Sample> samples = new GeneratedClasses(generated).addDrawn(1500, SEED).compile();
     samples.addAll(PublicSdks.samples(sdks));
 
-    assertAllListed(compare(samples, LongStream.range(SEED, SEED + 2).toArray()));
+    assertAllAreRules(compare(samples, LongStream.range(SEED, SEED + 2).toArray()));
   }
 
   @Test
@@ -65,10 +65,9 @@ final class BesideJacksonTest {
     return found;
   }
 
-  private static void assertAllListed(List<Difference> found) {
+  private static void assertAllAreRules(List<Difference> found) {
     assertThat(found)
         .filteredOn(each -> Rule.ALL.stream().noneMatch(rule -> rule.explains().test(each)))
-        .filteredOn(each -> Fault.ALL.stream().noneMatch(fault -> fault.explains().test(each)))
         .isEmpty();
   }
 

@@ -2,17 +2,20 @@ package io.floatvalve.json;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The memory for decoding grows with the size of a payload, and not with its depth. The test counts
@@ -58,51 +61,43 @@ final class DepthTest {
       this.template = template.replace('\'', '"');
     }
 
-    byte[] tree(int levels) {
-      String json = String.join(",", Collections.nCopies(LEAVES, template.formatted("")));
-      for (int i = 0; i < levels; i++) {
-        json = template.formatted(json);
-      }
-      return json.getBytes(UTF_8);
+    byte[] tree(int levels, int leaves) {
+      String deepest = String.join(",", Collections.nCopies(leaves, template.formatted("")));
+      String[] ends = template.split("%s", 2);
+      return (ends[0].repeat(levels) + deepest + ends[1].repeat(levels)).getBytes(UTF_8);
     }
   }
 
   private static final int LEAVES = 2000;
 
-  /** The known faults: Jackson 3 buffers each level again, and Jackson 2 reads no snake case. */
-  private static final Set<Style> BUFFERED =
-      Set.of(Style.TYPE_SECOND, Style.WITHOUT_IS, Style.TWO_SPELLINGS);
+  static Stream<Arguments> cases() {
+    return Stream.of(Ours.values())
+        .flatMap(
+            way ->
+                Stream.of(Folder.class, Bean.class, Typed.class)
+                    .flatMap(
+                        type ->
+                            Stream.of(Style.values()).map(style -> arguments(way, type, style))));
+  }
 
-  @Test
-  void fortyLevels_needLittleMoreThanOne() throws Exception {
-    List<String> growing = new ArrayList<>();
-    List<String> known = new ArrayList<>();
-    for (Ours way : Ours.values()) {
-      for (Class<?> type : List.of(Folder.class, Bean.class, Typed.class)) {
-        for (Style style : Style.values()) {
-          if (way == Ours.BOOT_3 && style == Style.SNAKE_CASE) {
-            continue;
-          }
-          String name = way + " " + type.getSimpleName() + " " + style;
-          allocated(way, type, style, 1); // inspects the class
-          if (allocated(way, type, style, 40) > 2 * allocated(way, type, style, 1)) {
-            growing.add(name);
-          }
-          if (way != Ours.BOOT_3
-              && BUFFERED.contains(style)
-              && (style != Style.TYPE_SECOND || type == Typed.class)) {
-            known.add(name);
-          }
-        }
-      }
-    }
+  @ParameterizedTest
+  @MethodSource("cases")
+  void fortyLevels_needLittleMoreThanOne(Ours way, Class<?> type, Style style) throws Exception {
+    allocated(way, type, style, 1); // inspects the class
 
-    assertThat(growing).containsExactlyElementsOf(known);
+    assertThat(allocated(way, type, style, 40)).isLessThan(2 * allocated(way, type, style, 1));
+  }
+
+  @ParameterizedTest
+  @MethodSource("cases")
+  void treeBeyondJacksonsLimit_cannotBeDecoded(Ours way, Class<?> type, Style style) {
+    assertThatThrownBy(() -> way.side.reader().read(style.tree(600, 1), type))
+        .hasMessageContaining("too long or too deep");
   }
 
   private static long allocated(Ours way, Class<?> type, Style style, int levels) throws Exception {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    byte[] json = style.tree(levels);
+    byte[] json = style.tree(levels, LEAVES);
     long before = threads.getCurrentThreadAllocatedBytes();
     Tree tree = (Tree) way.side.reader().read(json, type);
     long bytes = threads.getCurrentThreadAllocatedBytes() - before;

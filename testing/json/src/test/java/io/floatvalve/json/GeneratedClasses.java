@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Writes and compiles message classes. */
@@ -42,6 +43,16 @@ final class GeneratedClasses {
         add(form, List.of(Field.CURRENCY, Field.of(kind)), List.of(kind));
       }
     }
+    return this;
+  }
+
+  /** Adds a class with more fields than a {@code long} has bits. */
+  GeneratedClasses addWide() throws IOException {
+    List<Field> fields =
+        IntStream.range(0, 70)
+            .mapToObj(i -> new Field("", "int", "", "countOf" + i, null))
+            .toList();
+    add(Form.RECORD, fields, List.of());
     return this;
   }
 

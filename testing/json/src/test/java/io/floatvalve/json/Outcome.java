@@ -20,6 +20,7 @@ record Outcome(End end, String detail) {
       RecursiveComparisonConfiguration.builder()
           .withIntrospectionStrategy(ComparingFields.COMPARING_FIELDS)
           .withEqualsForType(Objects::equals, Customer.class)
+          .withEqualsForType((Object one, Object other) -> Objects.equals(one, other), Double.class)
           .build();
 
   static Outcome ofReading(byte[] json, Side side, Object expected) {

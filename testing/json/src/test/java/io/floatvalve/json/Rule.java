@@ -12,16 +12,34 @@ record Rule(String page, String words, Predicate<Difference> explains) {
   static final List<Rule> ALL =
       List.of(
           new Rule(
-              "spring-boot.md",
-              "| `customer_name` for `customerName`, or `fragile` for `isFragile` |",
-              each -> each.way() == Ours.BOOT_3 && each.peer().contains("snake case")),
-          new Rule(
               "json.md",
-              "A field that has only a getter is not read if it has another name than the getter",
+              "If only the other one can set a field, Jackson 3 calls that",
               each ->
                   each.hasAny(Form.FIELDS_WITH_A_PREFIX)
-                      && (each.way() == Ours.BOOT_3
-                          || each.hasAny(Kind.SECOND_CAPITAL, Kind.NUMBER_WITH_SECOND_CAPITAL))),
+                      && each.promise() == Promise.INITIAL_VALUES),
+          new Rule(
+              "spring-boot.md",
+              "A field that only a constructor can set is not read",
+              each -> each.hasAny(Form.FIELDS_WITH_A_PREFIX) && each.way() == Ours.BOOT_3),
+          new Rule(
+              "json.md",
+              "Each version of Jackson ignores the other's annotations",
+              each ->
+                  each.way() == Ours.BOOT_3
+                      ? each.says("is from Jackson 3") && each.hasAny(Kind.TREE_OF_JACKSON_3)
+                      : each.says("is from Jackson 2")
+                          && each.hasAny(
+                              Kind.TREE_OF_JACKSON_2,
+                              Kind.SERIALIZER_OF_JACKSON_2,
+                              Form.BUILDER_OF_JACKSON_2)),
+          new Rule(
+              "json.md",
+              "A number has no unit", // the plain Jackson 3 writes euros where cents are expected
+              each ->
+                  each.way() == Ours.BOOT_3
+                      && each.promise() == Promise.READS_THE_PEER
+                      && each.peer().equals("Jackson 3")
+                      && each.hasAny(Kind.SERIALIZER_OF_JACKSON_2)),
           new Rule(
               "kotlin.md",
               "It writes the names that Java sees",
@@ -54,7 +72,7 @@ record Rule(String page, String words, Predicate<Difference> explains) {
                                   "VolumesRW")))),
           new Rule(
               "json.md",
-              "Publishing fails for a class that would be written as `{}`",
+              "a class that would be written as `{}`",
               each -> each.way() == Ours.BOOT_3 && each.isOf("DockerObjectAccessor")));
 
   @Override

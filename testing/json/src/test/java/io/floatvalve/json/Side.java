@@ -1,5 +1,7 @@
 package io.floatvalve.json;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
 import java.util.function.Function;
@@ -20,6 +22,15 @@ record Side(String name, Writer writer, Reader reader) {
         name,
         value -> ((Codec<Object>) codecs.apply(value.getClass())).encode(value).payload(),
         (json, type) -> codecs.apply(type).decode(Message.of(json)));
+  }
+
+  /** Returns the JSON with apostrophes for its quotation marks. */
+  String text(Object value) throws Exception {
+    return new String(writer.write(value), UTF_8).replace('"', '\'');
+  }
+
+  <T> T value(String withApostrophes, Class<T> type) throws Exception {
+    return type.cast(reader.read(withApostrophes.replace('\'', '"').getBytes(UTF_8), type));
   }
 
   @Override

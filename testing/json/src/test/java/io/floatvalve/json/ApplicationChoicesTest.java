@@ -1,0 +1,201 @@
+package io.floatvalve.json;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.deser.BeanDeserializer;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.floatvalve.MessagingException;
+import io.floatvalve.spring.JsonCodecs;
+import java.time.Clock;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TimeZone;
+import kotlin.Pair;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import tools.jackson.databind.cfg.ConstructorDetector;
+import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.json.JsonMapper;
+
+/** What the application has told Jackson comes first, with both versions. */
+final class ApplicationChoicesTest {
+  private static final ZonedDateTime PARIS =
+      ZonedDateTime.parse("2026-03-01T10:00+01:00[Europe/Paris]");
+
+  public static final class Order {
+    public String id;
+    public String currency = "EUR";
+
+    public Order() {}
+
+    public Order(String id, String currency) {
+      this.id = id;
+      this.currency = currency;
+    }
+  }
+
+  public static final class Annotated {
+    public String id = "none";
+
+    public Annotated() {}
+
+    @JsonCreator
+    public Annotated(String id, String prefix) {
+      this.id = prefix + id;
+    }
+  }
+
+  public static final class Converted {
+    public String id;
+
+    public Converted() {}
+
+    public Converted(Order order, Clock clock) {
+      id = order.id + clock.millis();
+    }
+  }
+
+  public static final class Fluent {
+    private String id;
+    private String name;
+
+    public Fluent() {}
+
+    public Fluent(String id, String name) {
+      this.id = id;
+      this.name = name;
+    }
+
+    @Override
+    public String toString() {
+      return id + name;
+    }
+  }
+
+  static final class Hidden {
+    public final String id;
+    public final String name;
+
+    private Hidden(String id, String name) {
+      this.id = id;
+      this.name = name;
+    }
+  }
+
+  record Meeting(ZonedDateTime at) {}
+
+  record Logged(@JsonFormat(shape = JsonFormat.Shape.STRING) ZonedDateTime at) {}
+
+  record Planned(
+      @JsonFormat(with = JsonFormat.Feature.WRITE_DATES_WITH_ZONE_ID) ZonedDateTime at) {}
+
+  record HoldsKotlin(List<Pair<String, Integer>> pairs) {}
+
+  private static Side using(Object mapper) {
+    return Side.ofCodecs("own mapper", JsonCodecs.using(mapper)::of);
+  }
+
+  @Test
+  void constructorDetector_stays() throws Exception {
+    Side side =
+        using(
+            JsonMapper.builder()
+                .constructorDetector(ConstructorDetector.USE_PROPERTIES_BASED)
+                .build());
+
+    assertThat(side.value("{'id':'1'}", Order.class).currency).isNull();
+    assertThat(Ours.BOOT_4.side.value("{'id':'1'}", Order.class).currency).isEqualTo("EUR");
+  }
+
+  @Test
+  void visibilityOfConstructors_stays() throws Exception {
+    Side side =
+        using(
+            JsonMapper.builder()
+                .changeDefaultVisibility(each -> each.withCreatorVisibility(Visibility.NON_PRIVATE))
+                .build());
+
+    assertThatThrownBy(() -> side.value("{'id':'1'}", Hidden.class))
+        .hasMessageContaining("cannot create");
+    assertThat(Ours.BOOT_4.side.value("{'id':'1'}", Hidden.class).id).isEqualTo("1");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void otherConstructor_isCalledIfItIsACreator_butNotIfItConverts(Ours way) throws Exception {
+    assertThat(way.side.value("{'id':'1','prefix':'a'}", Annotated.class).id).isEqualTo("a1");
+    assertThat(way.side.value("{'id':'1'}", Converted.class).id).isEqualTo("1");
+  }
+
+  @Test
+  void otherConstructor_isCalledForFieldsWithoutAccessors() throws Exception {
+    assertThat(Ours.JSON_CODEC.side.value("{'id':'1','name':'a'}", Fluent.class)).hasToString("1a");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void region_needsAChoice_unlessItIsAnOffset(Ours way) throws Exception {
+    assertThatThrownBy(() -> way.side.text(new Meeting(PARIS)))
+        .hasMessageContainingAll("Meeting.at: the time would lose its region", "@JsonFormat");
+    assertThat(way.side.text(new Meeting(PARIS.withZoneSameInstant(ZoneId.of("Etc/UTC")))))
+        .isEqualTo("{'at':'2026-03-01T09:00:00Z'}");
+    assertThat(way.side.text(new Logged(PARIS))).isEqualTo("{'at':'2026-03-01T10:00:00+01:00'}");
+    assertThat(way.side.value(way.side.text(new Planned(PARIS)), Planned.class))
+        .isEqualTo(new Planned(PARIS));
+  }
+
+  @Test
+  void timeZoneOrZoneIdsOfTheMapper_areAChoice() throws Exception {
+    TimeZone utc = TimeZone.getTimeZone("UTC");
+    for (Object mapper :
+        List.of(
+            JsonMapper.builder().defaultTimeZone(utc).build(),
+            Peers.JACKSON_2.copy().setTimeZone(utc))) {
+      assertThat(using(mapper).text(new Meeting(PARIS))).contains("09:00:00Z");
+    }
+    var ids = JsonMapper.builder().enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID).build();
+    assertThat(using(ids).text(new Meeting(PARIS))).contains("[Europe/Paris]");
+  }
+
+  @Test
+  void kotlinClassWithoutTheModule_givesNoCodec() {
+    assertThatThrownBy(() -> JsonCodecs.using(new JsonMapper()).of(HoldsKotlin.class))
+        .isInstanceOf(MessagingException.class)
+        .hasMessageContainingAll("kotlin.Pair", "tools.jackson.module:jackson-module-kotlin");
+    assertThatThrownBy(() -> JsonCodecs.using(new ObjectMapper()).of(HoldsKotlin.class))
+        .isInstanceOf(MessagingException.class)
+        .hasMessageContaining("com.fasterxml.jackson.module:jackson-module-kotlin");
+  }
+
+  @Test
+  @SuppressWarnings("serial") // the modifier is never serialised
+  void ownModifierOfJackson2_stillGetsJacksonsDeserializer() throws Exception {
+    List<Class<?>> seen = new ArrayList<>();
+    var modifier =
+        new BeanDeserializerModifier() {
+          @Override
+          public JsonDeserializer<?> modifyDeserializer(
+              DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> found) {
+            seen.add(found.getClass());
+            return found;
+          }
+        };
+    var module = new SimpleModule().setDeserializerModifier(modifier);
+
+    assertThat(using(new ObjectMapper().registerModule(module)).value("{'ID':'1'}", Order.class).id)
+        .isEqualTo("1");
+    assertThat(seen).contains(BeanDeserializer.class);
+  }
+}
