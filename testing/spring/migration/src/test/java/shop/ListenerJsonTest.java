@@ -10,7 +10,6 @@ import io.floatvalve.testkit.RabbitNode;
 import java.time.OffsetDateTime;
 import org.junit.jupiter.api.Test;
 import org.springframework.amqp.core.Message;
-import org.springframework.boot.SpringBootVersion;
 import shop.BothLibraries.Dead;
 
 /** What a listener reads with the mapper of each version of Spring Boot. */
@@ -35,10 +34,8 @@ final class ListenerJsonTest {
           .doesNotContain("19.99");
       assertThat(((Dead) send(both, "{'id':'1','total':2}")).reason())
           .contains("Bill.amount", "missing");
-      if (!SpringBootVersion.getVersion().startsWith("3.")) {
-        assertThat(send(both, "{'_id':'1','amount':2.0,'due':1772359200000}"))
-            .isEqualTo(new Bill("1", 2, OffsetDateTime.parse("2026-03-01T10:00Z")));
-      }
+      assertThat(send(both, "{'_id':'1','amount':2.0,'due':1772359200000}"))
+          .isEqualTo(new Bill("1", 2, OffsetDateTime.parse("2026-03-01T10:00Z")));
     }
   }
 

@@ -35,7 +35,6 @@ import org.springframework.amqp.support.converter.DefaultClassMapper;
 import org.springframework.amqp.support.converter.MessageConverter;
 import org.springframework.amqp.support.converter.SimpleMessageConverter;
 import org.springframework.beans.BeanWrapperImpl;
-import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
@@ -307,13 +306,8 @@ final class SignatureTableTest {
   @Test
   void jsonConverterWithOwnMapperAndTypes(RabbitNode broker, CapturedOutput log) throws Exception {
     try (Table table = new Table(new BothLibraries(broker, OwnMapper.class), log)) {
-      if (SpringBootVersion.getVersion().startsWith("3.")) {
-        table.warned(
-            "parcel", sent(PARCEL), PARCEL, new Parcel(null, 3), "names fields differently");
-      } else {
-        table.compare("parcel", sent(PARCEL), PARCEL, PARCEL);
-        assertThat(log).doesNotContain("names fields differently");
-      }
+      table.compare("parcel", sent(PARCEL), PARCEL, PARCEL);
+      assertThat(log).doesNotContain("names fields differently");
       table.warned("sealed", sent(new Lost("A-17")), new Lost("A-17"), DEAD, "type mapping");
     }
   }
@@ -337,6 +331,25 @@ final class SignatureTableTest {
       MessageConverter converter = JsonConverter.withOwnMapper();
       new BeanWrapperImpl(converter).setPropertyValue("classMapper", types);
       return converter;
+    }
+  }
+
+  @Test
+  void jsonConverterWithUnreadableNames(RabbitNode broker, CapturedOutput log) throws Exception {
+    try (Table table = new Table(new BothLibraries(broker, DottedNames.class), log)) {
+      table.warned("parcel", sent(PARCEL), PARCEL, new Parcel(null, 3), "names fields differently");
+    }
+  }
+
+  static class DottedNames {
+    @FloatvalveListener("parcel")
+    void parcel(Parcel value) {
+      got(value);
+    }
+
+    @Bean
+    MessageConverter converter() {
+      return JsonConverter.withDottedNames();
     }
   }
 

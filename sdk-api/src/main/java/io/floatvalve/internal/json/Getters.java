@@ -45,10 +45,14 @@ public final class Getters {
 
   private static boolean isMisnamed(Method getter, Field field) {
     String name = field.getName();
-    return getter.getReturnType() == field.getType()
-        && (name.matches("is[A-Z].*") && field.getType() == boolean.class
-            ? getter.getName().equals(name)
-            : name.matches(".?[A-Z].*") && getter.getName().matches("(?i)(get|is)\\Q" + name));
+    if (getter.getReturnType() != field.getType()) {
+      return false;
+    } else if (field.getType() == boolean.class && name.matches("is[A-Z].*")) {
+      return getter.getName().equals(name);
+    }
+    return name.matches(".?[A-Z].*")
+        && getter.getName().replaceFirst("^(get|is)", "").equalsIgnoreCase(name)
+        && !getter.getName().equals(name); // a fluent accessor is no getter
   }
 
   private static boolean hasOtherWayIn(Field field) {

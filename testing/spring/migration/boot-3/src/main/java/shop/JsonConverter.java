@@ -1,6 +1,7 @@
 package shop;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import org.springframework.amqp.support.converter.Jackson2JsonMessageConverter;
 import org.springframework.amqp.support.converter.JacksonUtils;
 import org.springframework.amqp.support.converter.MessageConverter;
@@ -15,6 +16,12 @@ class JsonConverter {
 
   static MessageConverter withOwnMapper() {
     return new Jackson2JsonMessageConverter();
+  }
+
+  static MessageConverter withDottedNames() {
+    return new Jackson2JsonMessageConverter(
+        new ObjectMapper().setPropertyNamingStrategy(PropertyNamingStrategies.LOWER_DOT_CASE),
+        "shop");
   }
 
   /** Returns what the guide names as the mapper of {@link #withOwnMapper}. */

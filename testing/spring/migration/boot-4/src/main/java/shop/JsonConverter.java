@@ -3,6 +3,7 @@ package shop;
 import org.springframework.amqp.support.converter.JacksonJsonMessageConverter;
 import org.springframework.amqp.support.converter.MessageConverter;
 import org.springframework.context.annotation.Bean;
+import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Lets spring-rabbit use the mapper of Spring Boot 4. */
@@ -14,6 +15,14 @@ class JsonConverter {
 
   static MessageConverter withOwnMapper() {
     return new JacksonJsonMessageConverter();
+  }
+
+  static MessageConverter withDottedNames() {
+    return new JacksonJsonMessageConverter(
+        JsonMapper.builder()
+            .propertyNamingStrategy(PropertyNamingStrategies.LOWER_DOT_CASE)
+            .build(),
+        "shop");
   }
 
   /** Returns what the guide names as the mapper of {@link #withOwnMapper}. */

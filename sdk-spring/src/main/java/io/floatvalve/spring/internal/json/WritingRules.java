@@ -39,6 +39,7 @@ final class WritingRules extends BeanSerializerModifier {
     // Jackson 2 throws by itself, unless the class has one of its annotations.
     return standard instanceof BeanSerializerBase fields
             && !fields.properties().hasNext()
+            && bean.findAnyGetter() == null // older versions do not list it as a property
             && config.isEnabled(SerializationFeature.FAIL_ON_EMPTY_BEANS)
             && DataFields.existIn(bean.getClassInfo(), config)
         ? Refusals.ofWriting(ClassRules.withoutGetters(type))
