@@ -43,7 +43,7 @@ final class Constructors extends NopAnnotationIntrospector {
     }
     return mapper.changeDefaultVisibility(
         each ->
-            each.withCreatorVisibility(Visibility.PUBLIC_ONLY) == each
+            each.withCreatorVisibility(Visibility.PUBLIC_ONLY).equals(each)
                 ? each.withCreatorVisibility(Visibility.ANY)
                 : each);
   }

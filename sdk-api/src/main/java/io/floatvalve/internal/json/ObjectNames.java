@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * payload is read again with an {@link Outline}, which knows all names of each object.
  */
 public final class ObjectNames {
-  private static final RuleViolation NEEDS_OUTLINE = new RuleViolation("a name was replaced");
+  /** Is attached to an exception, which keeps its type for the deserializers above. */
+  private static final class NeedsOutline extends RuntimeException {
+    private static final long serialVersionUID = 1;
+  }
 
   private final Spellings spellings;
   private final @Nullable Outline outline;
@@ -150,13 +153,13 @@ public final class ObjectNames {
   /** Marks the exception if the object may be readable with an outline. */
   public void failedWith(Exception thrown) {
     if (hasReplacedName && outline == null && !needsOutline(thrown)) {
-      thrown.addSuppressed(NEEDS_OUTLINE);
+      thrown.addSuppressed(new NeedsOutline());
     }
   }
 
   public static boolean needsOutline(Throwable thrown) {
     return Causes.of(thrown).stream()
         .flatMap(each -> Stream.of(each.getSuppressed()))
-        .anyMatch(NEEDS_OUTLINE::equals);
+        .anyMatch(NeedsOutline.class::isInstance);
   }
 }

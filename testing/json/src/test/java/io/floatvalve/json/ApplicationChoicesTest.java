@@ -88,6 +88,7 @@ final class ApplicationChoicesTest {
     public final String id;
     public final String name;
 
+    @SuppressWarnings("UnusedMethod") // Jackson calls it
     private Hidden(String id, String name) {
       this.id = id;
       this.name = name;
