@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks.flow;
 
+import io.floatvalve.testkit.Pairwise;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

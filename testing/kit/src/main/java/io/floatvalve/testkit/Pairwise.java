@@ -1,4 +1,4 @@
-package io.floatvalve.benchmarks.flow;
+package io.floatvalve.testkit;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -36,7 +36,8 @@ public final class Pairwise {
     return chosen;
   }
 
-  static Set<String> pairs(List<String> values) {
+  /** Returns each pair of these values, which must differ from each other. */
+  public static Set<String> pairs(List<String> values) {
     Set<String> pairs = new HashSet<>();
     for (int i = 0; i < values.size(); i++) {
       for (int j = 0; j < i; j++) {
