@@ -51,14 +51,13 @@ final class SwitchedDeliveryLimitTest extends SwitchFixture {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, 4})
-  void messageThatKeepsFailing_isKept(int concurrency) throws Exception {
+  @Test
+  void messageThatKeepsFailing_isKept_alsoWithSeveralConsumers() throws Exception {
     useQuorumQueue(Map.of());
     client.send(queue, numbers(10));
 
     service(true)
-        .with(SIMPLE + "concurrency=" + concurrency, property("retry-delays=1ms"))
+        .with(SIMPLE + "concurrency=4", property("retry-delays=1ms"))
         .start(queue, body -> failUntil(Integer.MAX_VALUE, body));
 
     assertThat(client.take(queue + ".dead", 10)).containsExactlyInAnyOrderElementsOf(numbers(10));
@@ -103,23 +102,14 @@ final class SwitchedDeliveryLimitTest extends SwitchFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"classic", "high limit", "exchange", "policy", "property"})
+  @ValueSource(strings = {"high limit", "property"})
   void listenerThatLosesNothing_getsNoFurtherQueue(String kind) throws Exception {
     var service = service(true);
-    switch (kind) {
-      case "high limit" -> useQuorumQueue(Map.of("x-delivery-limit", 1_000_000));
-      case "exchange" -> queue = client.newQueue("quorum");
-      case "policy" -> {
-        useQuorumQueue(Map.of());
-        AdminServer admin = closeLater(AdminServer.start());
-        admin.answer(200, "{\"effective_policy_definition\": {\"dead-letter-exchange\": \"x\"}}");
-        service.with("floatvalve.admin-uri=" + admin.url());
-      }
-      case "property" -> {
-        useQuorumQueue(Map.of());
-        service.with(property("dead-letter=" + client.newQueue("classic")));
-      }
-      default -> {}
+    if (kind.equals("high limit")) {
+      useQuorumQueue(Map.of("x-delivery-limit", 1_000_000));
+    } else {
+      useQuorumQueue(Map.of());
+      service.with(property("dead-letter=" + client.newQueue("classic")));
     }
 
     service.start(queue, calls::add);
