@@ -1,0 +1,59 @@
+package shop;
+
+import static io.floatvalve.testkit.Eventually.eventually;
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.testkit.AmqpTap;
+import io.floatvalve.testkit.FaultProxy.Direction;
+import io.floatvalve.testkit.NeedsRabbit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.amqp.rabbit.annotation.RabbitListenerConfigurer;
+import org.springframework.amqp.rabbit.config.SimpleRabbitListenerEndpoint;
+
+/** Listeners start one after the other, so their round trips decide how long a start takes. */
+@NeedsRabbit
+final class SwitchedStartTest extends SwitchFixture {
+  private static final int LISTENERS = 50;
+
+  @ParameterizedTest
+  @CsvSource({"classic, 9", "quorum, 21"})
+  void fiftyListeners_needFewRoundTripsEach(String type, int mostForEach) throws Exception {
+    List<String> queues = new ArrayList<>();
+    for (int i = 0; i < LISTENERS; i++) {
+      queues.add(client.declare(queue + "." + i, Map.of("x-queue-type", type)));
+    }
+    var proxy = proxy();
+    AmqpTap frames = AmqpTap.on(proxy);
+
+    var service =
+        closeLater(new ListenerService(proxy.port(), true))
+            .withBean(
+                RabbitListenerConfigurer.class,
+                () -> registrar -> queues.forEach(each -> registrar.registerEndpoint(on(each))))
+            .start();
+
+    eventually().until(() -> frames.methods("basic.consume-ok").size() >= LISTENERS);
+    List<AmqpTap.Event> responses =
+        frames.events(
+            each ->
+                each.direction() == Direction.FROM_BROKER && each.kind() == AmqpTap.Kind.METHOD);
+    assertThat(responses.size())
+        .as("%s", responses.stream().collect(groupingBy(AmqpTap.Event::method, counting())))
+        .isLessThanOrEqualTo(LISTENERS * mostForEach);
+    assertThat(queues).allMatch(service::floatvalveConsumes);
+  }
+
+  private static SimpleRabbitListenerEndpoint on(String queue) {
+    var endpoint = new SimpleRabbitListenerEndpoint();
+    endpoint.setId(queue);
+    endpoint.setQueueNames(queue);
+    endpoint.setMessageListener(message -> {});
+    return endpoint;
+  }
+}
