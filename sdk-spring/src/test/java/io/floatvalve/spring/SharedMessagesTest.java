@@ -43,6 +43,7 @@ final class SharedMessagesTest {
     @FloatvalveListener(
         name = "b",
         value = "${b.topic:orders}",
+        topicPattern = "${b.pattern:}",
         subscription = "${b.subscription:}")
     void on(Refund refund) {
       calls.add(refund);
@@ -112,6 +113,22 @@ final class SharedMessagesTest {
               publish(memory, "orders");
               memory.awaitIdle();
               assertThat(shop.calls).hasSize(calls);
+            });
+  }
+
+  @Test
+  void patternsThatShareNoTopic_mayShareASubscription() {
+    publish(memory, "orders-eu");
+    publish(memory, "orders-us");
+
+    shopOn(
+            memory,
+            "a.topic= a.pattern=.*-eu b.topic= b.pattern=.*-us a.subscription=s b.subscription=s")
+        .run(
+            context -> {
+              assertThat(context).hasNotFailed();
+              memory.awaitIdle();
+              assertThat(shop.calls).containsExactlyInAnyOrder(new Order("1"), new Refund("1"));
             });
   }
 

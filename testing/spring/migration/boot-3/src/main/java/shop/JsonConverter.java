@@ -24,6 +24,15 @@ class JsonConverter {
         "shop");
   }
 
+  static MessageConverter thatTrusts(String packageName) {
+    return new Jackson2JsonMessageConverter(packageName);
+  }
+
+  static MessageConverter withSnakeCase() {
+    return new Jackson2JsonMessageConverter(
+        new ObjectMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE));
+  }
+
   /** Returns what the guide names as the mapper of {@link #withOwnMapper}. */
   static Object ownMapper() {
     return JacksonUtils.enhancedObjectMapper();

@@ -25,6 +25,15 @@ class JsonConverter {
         "shop");
   }
 
+  static MessageConverter thatTrusts(String packageName) {
+    return new JacksonJsonMessageConverter(packageName);
+  }
+
+  static MessageConverter withSnakeCase() {
+    return new JacksonJsonMessageConverter(
+        JsonMapper.builder().propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE).build());
+  }
+
   /** Returns what the guide names as the mapper of {@link #withOwnMapper}. */
   static Object ownMapper() {
     return JsonMapper.builder().findAndAddModules().build();
