@@ -2,16 +2,19 @@ package io.floatvalve.jackson;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import io.floatvalve.internal.json.Spellings;
-import java.lang.reflect.Field;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Parameter;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.AnnotationIntrospector;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.cfg.ConstructorDetector;
 import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.deser.bean.BeanDeserializerBase;
 import tools.jackson.databind.introspect.AnnotatedClass;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.introspect.NopAnnotationIntrospector;
@@ -63,27 +66,56 @@ final class Constructors extends NopAnnotationIntrospector {
       return null;
     }
     List<BeanPropertyDefinition> fields = DataFields.of(type.getType(), withoutException).toList();
-    return IntStream.range(0, other.paramCount())
-            .mapToObj(other::implicitNameSimple)
-            .anyMatch(name -> name != null && needsParameter(name, other, type, fields))
+    return IntStream.range(0, other.paramCount()).anyMatch(i -> isNeeded(other, i, type, fields))
         ? other
         : null;
   }
 
-  private static boolean needsParameter(
-      String name,
+  private static boolean isNeeded(
       PotentialCreator constructor,
+      int index,
       AnnotatedClass type,
       List<BeanPropertyDefinition> fields) {
+    String name = String.valueOf(constructor.implicitNameSimple(index));
+    Class<?> given = boxed(constructor.param(index).getRawType());
     List<BeanPropertyDefinition> alike =
         fields.stream().filter(each -> Spellings.areAlike(each.getInternalName(), name)).toList();
     if (!alike.isEmpty()) {
-      return alike.stream().noneMatch(each -> each.hasSetter() || each.hasField());
+      return alike.stream().noneMatch(each -> canBeSet(each, given));
     }
     // Jackson passes a single parameter the whole value, unless it knows the field.
     return constructor.paramCount() > 1
-        && Stream.of(type.getRawType().getDeclaredFields())
-            .map(Field::getName)
-            .anyMatch(each -> Spellings.areAlike(each, name));
+        && StreamSupport.stream(type.fields().spliterator(), false)
+            .anyMatch(each -> Spellings.areAlike(each.getName(), name));
+  }
+
+  /** A constructor that takes another type converts the value, as from milliseconds. */
+  private static boolean canBeSet(BeanPropertyDefinition field, Class<?> given) {
+    Class<?> type = boxed(field.getRawPrimaryType());
+    return (field.hasSetter() || field.hasField())
+        && (type.isAssignableFrom(given) || given.isAssignableFrom(type));
+  }
+
+  private static Class<?> boxed(Class<?> type) {
+    return MethodType.methodType(type).wrap().returnType();
+  }
+
+  /** Returns the parameters of the constructor that Jackson 3 would have called instead. */
+  static Stream<String> skippedParameters(
+      BeanDeserializerBase found, AnnotatedClass type, DeserializationConfig config) {
+    return found.getValueInstantiator().canCreateFromObjectWith()
+            || type.getDefaultConstructor() == null
+            || type.getConstructors().size() != 1
+            || config.getAnnotationIntrospector().allIntrospectors().stream()
+                .noneMatch(Constructors.class::isInstance)
+            || config
+                    .getAnnotationIntrospector()
+                    .findCreatorAnnotation(config, type.getDefaultConstructor())
+                != null
+        ? Stream.empty()
+        : type.getConstructors().stream()
+            .filter(each -> each.isPublic() && each.getParameterCount() > 1)
+            .flatMap(each -> Stream.of(each.getAnnotated().getParameters()))
+            .map(Parameter::getName);
   }
 }

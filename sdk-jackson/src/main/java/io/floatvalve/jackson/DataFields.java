@@ -2,11 +2,13 @@ package io.floatvalve.jackson;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.floatvalve.internal.json.ClassRules;
+import io.floatvalve.internal.json.Getters;
 import io.floatvalve.internal.json.Spellings;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import tools.jackson.databind.AnnotationIntrospector;
 import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.PropertyName;
 import tools.jackson.databind.cfg.MapperConfig;
@@ -47,7 +49,7 @@ final class DataFields {
   }
 
   static Spellings spellings(
-      BeanDeserializerBase standard, BeanDescription bean, MapperConfig<?> config) {
+      BeanDeserializerBase standard, BeanDescription bean, DeserializationConfig config) {
     var spellings = new Spellings.Builder(existIn(bean.getClassInfo(), config));
     standard.properties().forEachRemaining(each -> add(each, config, spellings));
     KotlinNames.forEachWritten(bean, spellings::addSpelling);
@@ -55,7 +57,19 @@ final class DataFields {
     ignoredIn(bean.getClassInfo(), config)
         .findIgnoredForDeserialization()
         .forEach(spellings::addIgnored);
+    Constructors.skippedParameters(standard, bean.getClassInfo(), config)
+        .forEach(spellings::addSkipped);
     return spellings.build();
+  }
+
+  /** The class may ignore "admin", which Jackson does not connect with the field isAdmin. */
+  static boolean isIgnoredAsGetter(
+      BeanPropertyDefinition field, AnnotatedClass owner, MapperConfig<?> config) {
+    return !field.hasConstructorParameter()
+        && field.hasGetter()
+        && ignoredIn(owner, config).findIgnoredForDeserialization().stream()
+            .anyMatch(each -> Spellings.areAlike(each, field.getName()))
+        && Getters.fieldWithoutSetter(field.getGetter().getMember()) != null;
   }
 
   private static void add(

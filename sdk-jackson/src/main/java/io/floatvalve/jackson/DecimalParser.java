@@ -1,6 +1,6 @@
 package io.floatvalve.jackson;
 
-import io.floatvalve.internal.json.NumberRules;
+import io.floatvalve.internal.json.Decimals;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.util.JsonParserDelegate;
@@ -14,7 +14,9 @@ class DecimalParser extends JsonParserDelegate {
 
   @Override
   public NumberTypeFP getNumberTypeFP() {
-    return hasToken(JsonToken.VALUE_NUMBER_FLOAT) && NumberRules.needsDecimal(getString())
+    return hasToken(JsonToken.VALUE_NUMBER_FLOAT)
+            && Decimals.wouldRound(
+                getStringCharacters(), getStringOffset(), getStringLength(), getDoubleValue())
         ? NumberTypeFP.BIG_DECIMAL
         : delegate.getNumberTypeFP();
   }

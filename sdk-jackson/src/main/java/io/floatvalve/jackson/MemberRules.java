@@ -31,7 +31,7 @@ final class MemberRules extends NopAnnotationIntrospector {
         member instanceof AnnotatedMember
             ? OtherJackson.VERSION_2.inWriting(member::getAnnotation)
             : null;
-    return problem == null ? null : Refusals.ofWriting(problem);
+    return problem == null ? null : Refusals.ofWriting(problem, true);
   }
 
   @Override
@@ -40,6 +40,6 @@ final class MemberRules extends NopAnnotationIntrospector {
         member instanceof AnnotatedMember
             ? OtherJackson.VERSION_2.inReading(member::getAnnotation)
             : null;
-    return problem == null ? null : Refusals.ofReading(problem);
+    return problem == null ? null : Refusals.ofReading(problem, true);
   }
 }

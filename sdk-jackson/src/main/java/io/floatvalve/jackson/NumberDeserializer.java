@@ -109,7 +109,8 @@ final class NumberDeserializer extends DelegatingDeserializer {
 
   private static void requireInteger(JsonParser parser) {
     if (parser.hasToken(JsonToken.VALUE_NUMBER_FLOAT)) {
-      NumberRules.requireInteger(parser.getString());
+      // The parser then converts this exact value, instead of a double.
+      NumberRules.requireInteger(parser.getDecimalValue());
     }
   }
 }

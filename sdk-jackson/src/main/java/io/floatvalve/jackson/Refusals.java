@@ -2,9 +2,11 @@ package io.floatvalve.jackson;
 
 import io.floatvalve.internal.json.ClassRules;
 import io.floatvalve.internal.json.RuleViolation;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
+import tools.jackson.databind.BeanProperty;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueDeserializer;
@@ -16,8 +18,18 @@ import tools.jackson.databind.jsontype.TypeSerializer;
 final class Refusals {
   private Refusals() {}
 
-  static ValueSerializer<Object> ofWriting(String problem) {
+  static ValueSerializer<Object> ofWriting(String problem, boolean unlessInModule) {
     return new ValueSerializer<>() {
+      @Override
+      public ValueSerializer<?> createContextual(
+          SerializationContext context, @Nullable BeanProperty field) {
+        return field == null
+                || !unlessInModule
+                || !isOwn(context.findValueSerializer(field.getType()))
+            ? this
+            : context.findPrimaryPropertySerializer(field.getType(), field);
+      }
+
       @Override
       public void serialize(Object value, JsonGenerator json, SerializationContext context) {
         throw new RuleViolation(problem);
@@ -31,13 +43,29 @@ final class Refusals {
     };
   }
 
-  static ValueDeserializer<Object> ofReading(String problem) {
+  static ValueDeserializer<Object> ofReading(String problem, boolean unlessInModule) {
     return new ValueDeserializer<>() {
+      @Override
+      public ValueDeserializer<?> createContextual(
+          DeserializationContext context, @Nullable BeanProperty field) {
+        return field == null
+                || !unlessInModule
+                || !isOwn(context.findNonContextualValueDeserializer(field.getType()))
+            ? this
+            : context.findContextualValueDeserializer(field.getType(), field);
+      }
+
       @Override
       public Object deserialize(JsonParser parser, DeserializationContext context) {
         throw new RuleViolation(problem);
       }
     };
+  }
+
+  /** The application may have moved the code of an old annotation into a module. */
+  private static boolean isOwn(Object code) {
+    return !ClassRules.isStandard(code)
+        && !code.getClass().getPackageName().equals(Refusals.class.getPackageName());
   }
 
   static ValueDeserializer<?> ofObjectIdAsObject(ValueDeserializer<?> standard) {

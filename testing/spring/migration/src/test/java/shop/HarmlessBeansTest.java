@@ -14,7 +14,6 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.amqp.support.converter.MessageConverter;
-import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -50,14 +49,10 @@ final class HarmlessBeansTest extends SwitchFixture {
   }
 
   private ApplicationContextRunner application(MessageConverter converter) {
-    return application(converter, "|Jackson|Validation");
-  }
-
-  private ApplicationContextRunner application(MessageConverter converter, String configurations) {
     return new ApplicationContextRunner()
         .withConfiguration(
             AutoConfigurations.of(
-                Applications.autoConfigurations(Applications.RABBIT + configurations)))
+                Applications.autoConfigurations(Applications.RABBIT + "|Jackson|Validation")))
         .withPropertyValues("spring.rabbitmq.port=" + broker.port(), "queue=" + queue)
         .withBean(MessageConverter.class, () -> converter)
         .withBean(Listener.class, () -> new Listener(calls));
@@ -92,9 +87,7 @@ final class HarmlessBeansTest extends SwitchFixture {
 
   @Test
   void converterWithSnakeCase_isRead_andDoesNotChangeTheNamesThatACodecWrites() {
-    // Only Jackson 3 reads both spellings, so Spring Boot 3 must not add its mapper of Jackson 2.
-    boolean jackson2 = SpringBootVersion.getVersion().startsWith("3.");
-    application(JsonConverter.withSnakeCase(), jackson2 ? "|Validation" : "|Jackson|Validation")
+    application(JsonConverter.withSnakeCase())
         .run(
             context -> {
               assertReadsWhatTheConverterWrites(context);

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.json;
 
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
@@ -17,11 +18,14 @@ public final class Getters {
    */
   public static @Nullable String fieldOfIdeAccessor(Member member) {
     String name = member.getName();
-    return member instanceof Method method
-            && name.matches("(get|set|is)[a-z][A-Z].*")
-            && method.getParameterCount() == (name.startsWith("set") ? 1 : 0)
-            && !method.getDeclaringClass().isRecord()
-        ? name.replaceFirst("get|set|is", "")
+    if (!(member instanceof Method method) || !name.matches("(get|set|is)[a-z][A-Z].*")) {
+      return null;
+    }
+    String field = name.replaceFirst("get|set|is", "");
+    return !isNamed(method) // isoDate() is no accessor, because there is no field oDate
+            && Stream.of(method.getDeclaringClass().getDeclaredFields())
+                .anyMatch(each -> Spellings.areAlike(each.getName(), field))
+        ? field
         : null;
   }
 
@@ -55,12 +59,16 @@ public final class Getters {
         && !getter.getName().equals(name); // a fluent accessor is no getter
   }
 
+  private static boolean isNamed(AnnotatedElement member) {
+    return Stream.of(member.getAnnotations())
+        .anyMatch(each -> each.annotationType().getSimpleName().equals("JsonProperty"));
+  }
+
   private static boolean hasOtherWayIn(Field field) {
     Class<?> owner = field.getDeclaringClass();
     String name = field.getName();
     return Modifier.isPublic(field.getModifiers())
-        || Stream.of(field.getAnnotations())
-            .anyMatch(each -> each.annotationType().getSimpleName().equals("JsonProperty"))
+        || isNamed(field)
         || Stream.of(owner.getDeclaredMethods())
             .map(Method::getName)
             .anyMatch(each -> each.startsWith("set") && Spellings.areAlike(each.substring(3), name))

@@ -17,6 +17,10 @@ public final class ObjectNames {
   /** Is attached to an exception, which keeps its type for the deserializers above. */
   private static final class NeedsOutline extends RuntimeException {
     private static final long serialVersionUID = 1;
+
+    NeedsOutline() {
+      super(null, null, false, false);
+    }
   }
 
   private final Spellings spellings;
@@ -52,6 +56,9 @@ public final class ObjectNames {
 
   private @Nullable Field otherSpelling(String name) {
     Candidates candidates = spellings.similarTo(name);
+    if (candidates == null) {
+      spellings.requireNotSkipped(name);
+    }
     Field field = candidates == null ? null : choose(candidates, name);
     if (field == null) {
       hasUnknownName = true;

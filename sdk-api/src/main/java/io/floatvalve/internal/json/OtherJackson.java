@@ -37,8 +37,9 @@ public enum OtherJackson {
             .formatted(version, own, ownPrefix);
   }
 
-  public @Nullable String inWriting(Class<?> type, Annotations annotations) {
-    return isTree(type) ? "JsonNode" + problem : find(annotations, CODE, "Serialize", "Naming");
+  public @Nullable String inWriting(Class<?> type, Annotations annotations, boolean mapperNames) {
+    String naming = mapperNames ? null : find(annotations, CODE, "Naming");
+    return isTree(type) ? "JsonNode" + problem : naming != null ? naming : inWriting(annotations);
   }
 
   public @Nullable String inWriting(Annotations member) {
@@ -69,18 +70,15 @@ public enum OtherJackson {
                 each -> each.getParameterCount() == 0 || Modifier.isPublic(each.getModifiers()));
   }
 
-  private @Nullable String find(Annotations annotations, List<String> attributes, String... kinds) {
-    for (String kind : kinds) {
-      String name = ".databind.annotation.Json" + kind;
-      Annotation other = get(annotations, prefix + name);
-      if (other != null
-          && get(annotations, ownPrefix + name) == null
-          && Stream.of(other.annotationType().getDeclaredMethods())
-              .anyMatch(each -> attributes.contains(each.getName()) && namesCode(other, each))) {
-        return "@Json" + kind + problem + ".annotation, beside it or instead of it";
-      }
-    }
-    return null;
+  private @Nullable String find(Annotations annotations, List<String> attributes, String kind) {
+    String name = ".databind.annotation.Json" + kind;
+    Annotation other = get(annotations, prefix + name);
+    return other != null
+            && get(annotations, ownPrefix + name) == null
+            && Stream.of(other.annotationType().getDeclaredMethods())
+                .anyMatch(each -> attributes.contains(each.getName()) && namesCode(other, each))
+        ? "@Json" + kind + problem + ".annotation, beside it or instead of it"
+        : null;
   }
 
   private static @Nullable Annotation get(Annotations annotations, String name) {

@@ -24,6 +24,7 @@ public final class Spellings {
 
   private final Map<String, Field> exact;
   private final Map<String, Candidates> similar;
+  private final Map<String, String> skippedByStem;
   private final boolean needsKnownName;
   private final @Nullable String firstName;
 
@@ -41,6 +42,7 @@ public final class Spellings {
     }
     exact = builder.exact;
     similar = byStem;
+    skippedByStem = builder.skippedByStem;
     usual = new Usual[exact.size()];
     needsKnownName = builder.needsKnownName;
     firstName = builder.firstName;
@@ -51,6 +53,7 @@ public final class Spellings {
     private final Map<String, Field> exact = new HashMap<>();
     private final Map<String, Candidates> byStem = new HashMap<>();
     private final Map<String, Candidates> booleansByStem = new HashMap<>();
+    private final Map<String, String> skippedByStem = new HashMap<>();
     private boolean needsKnownName;
     private @Nullable String firstName;
 
@@ -65,7 +68,11 @@ public final class Spellings {
         firstName = name;
       }
       addSpelling(name, name);
-      aliases.forEach(each -> exact.putIfAbsent(each, field));
+      aliases.forEach(
+          each -> {
+            exact.putIfAbsent(each, field);
+            addSpelling(each, name);
+          });
       if (type == boolean.class || type == Boolean.class) {
         boolean prefixed = hasIs(name);
         String other = prefixed ? name.substring(2) : "is" + name;
@@ -82,6 +89,11 @@ public final class Spellings {
     /** A name that the class ignores is no other spelling of a field. */
     public void addIgnored(String name) {
       addExact(name);
+    }
+
+    /** Adds the parameter of a constructor that is not called, whose value would be lost. */
+    public void addSkipped(String parameter) {
+      skippedByStem.put(stem(parameter), parameter);
     }
 
     /** Does nothing if the class has no field with the exact name. */
@@ -161,6 +173,17 @@ public final class Spellings {
   @Nullable Candidates similarTo(String name) {
     Candidates known = similar.get(name);
     return known != null ? known : similar.get(stem(name));
+  }
+
+  /** Throws if only a constructor that is not called knows this name. */
+  void requireNotSkipped(String unknownName) {
+    String parameter = skippedByStem.isEmpty() ? null : skippedByStem.get(stem(unknownName));
+    if (parameter != null) {
+      throw new RuleViolation(
+          ("the JSON has '%s', which only a constructor takes. Add @JsonCreator to the constructor"
+                  + " that you want, or ignore the name with @JsonIgnoreProperties")
+              .formatted(parameter));
+    }
   }
 
   /** Returns whether an object with only other names would leave this class without its data. */

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.deser.BeanDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.module.SimpleModule;
@@ -168,6 +169,17 @@ final class ApplicationChoicesTest {
     }
     var ids = JsonMapper.builder().enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID).build();
     assertThat(using(ids).text(new Meeting(PARIS))).contains("[Europe/Paris]");
+  }
+
+  @Test
+  void laterSettingOfJackson2_appliesToLaterCodecs() throws Exception {
+    ObjectMapper mapper = new ObjectMapper();
+    Side side = using(mapper);
+    assertThat(side.text(new Order("1", "EUR"))).contains("'id'");
+
+    mapper.setPropertyNamingStrategy(PropertyNamingStrategies.UPPER_CAMEL_CASE);
+
+    assertThat(side.text(new Order("1", "EUR"))).contains("'Id'");
   }
 
   @Test

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -40,6 +41,7 @@ public final class DecodingRates {
     RECORDS(Order.class),
     FIELDS(OrderBean.class),
     MAP(Map.class),
+    MAP_OF_DOUBLES(Map.class),
     SNAKE_CASE(Order.class);
 
     final Class<?> type;
@@ -78,7 +80,11 @@ public final class DecodingRates {
       two.setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
       three.propertyNamingStrategy(tools.jackson.databind.PropertyNamingStrategies.SNAKE_CASE);
     }
-    byte[] json = two.writeValueAsBytes(order(lines));
+    byte[] json =
+        two.writeValueAsBytes(
+            kind == Case.MAP_OF_DOUBLES
+                ? Map.of("values", new Random(1).doubles(3L * lines).toArray())
+                : order(lines));
     var reader2 = two.readerFor(kind.type);
     var reader3 = three.build().readerFor(kind.type);
     Callable<?> plain =

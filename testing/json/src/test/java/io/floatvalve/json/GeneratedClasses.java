@@ -63,9 +63,10 @@ final class GeneratedClasses {
   GeneratedClasses addDrawn(int count, long seed) throws IOException {
     Random random = new Random(seed);
     List<Kind> kinds = new ArrayList<>(Stream.of(Kind.values()).filter(Kind::isOrdinary).toList());
+    List<Form> forms = List.of(Form.values());
     String inner = null;
     for (int i = 0; i < count; i++) {
-      Form form = Form.values()[random.nextInt(Form.values().length)];
+      Form form = forms.get(random.nextInt(forms.size()));
       Collections.shuffle(kinds, random);
       List<Kind> drawn = kinds.subList(0, 1 + random.nextInt(5));
       List<Enum<?>> parts = new ArrayList<>(drawn);

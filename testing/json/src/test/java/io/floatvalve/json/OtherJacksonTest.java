@@ -88,6 +88,23 @@ final class OtherJacksonTest {
   }
 
   @Test
+  void mapperThatDoesTheSameJob_comesFirst() throws Exception {
+    var mapper =
+        JsonMapper.builder()
+            .propertyNamingStrategy(tools.jackson.databind.PropertyNamingStrategies.SNAKE_CASE)
+            .addModule(
+                new SimpleModule()
+                    .addSerializer(
+                        BigDecimal.class,
+                        tools.jackson.databind.ser.std.ToStringSerializer.instance))
+            .build();
+    Side side = Side.ofCodecs("own mapper", type -> JsonCodec.of(type, mapper));
+
+    assertThat(side.text(new Snake("a"))).isEqualTo("{'customer_name':'a'}");
+    assertThat(side.text(new Price("1", BigDecimal.ONE))).isEqualTo("{'id':'1','amount':'1'}");
+  }
+
+  @Test
   void serializerInAModule_replacesTheAnnotation() {
     var module =
         new SimpleModule()

@@ -13,7 +13,7 @@ record Rule(String page, String words, Predicate<Difference> explains) {
       List.of(
           new Rule(
               "json.md",
-              "If only the other one can set a field, Jackson 3 calls that",
+              "a field can get its value only through that one, Jackson 3 calls it",
               each ->
                   each.hasAny(Form.FIELDS_WITH_A_PREFIX)
                       && each.promise() == Promise.INITIAL_VALUES),

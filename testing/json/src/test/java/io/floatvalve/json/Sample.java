@@ -4,6 +4,7 @@ import static org.instancio.Select.all;
 import static org.instancio.Select.allBooleans;
 import static org.instancio.Select.fields;
 
+import java.time.Instant;
 import java.util.Date;
 import java.util.Set;
 import org.instancio.Instancio;
@@ -25,7 +26,9 @@ record Sample(Class<?> type, Set<Enum<?>> parts) {
             .ignore(fields().named("rawValues")) // docker-java tells Jackson to ignore it
             .set(allBooleans(), true)
             .supply(all(Object.class), random -> random.digits(3))
-            .supply(all(Date.class), random -> new Date(random.longRange(0, 1L << 41)));
+            .supply(
+                all(Date.class),
+                random -> Date.from(Instant.ofEpochMilli(random.longRange(0, 1L << 41))));
     for (Enum<?> part : parts) {
       if (part instanceof Kind kind && kind.values != null) {
         value.supply(fields().named(kind.field), kind.values::apply);

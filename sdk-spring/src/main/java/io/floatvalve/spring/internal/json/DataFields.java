@@ -14,6 +14,7 @@ import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.util.NameTransformer;
 import io.floatvalve.internal.json.ClassRules;
+import io.floatvalve.internal.json.Getters;
 import io.floatvalve.internal.json.Spellings;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -47,6 +48,16 @@ final class DataFields {
         .findIgnoredForDeserialization()
         .forEach(spellings::addIgnored);
     return spellings.build();
+  }
+
+  /** The class may ignore "admin", which Jackson does not connect with the field isAdmin. */
+  static boolean isIgnoredAsGetter(
+      BeanPropertyDefinition field, AnnotatedClass owner, MapperConfig<?> config) {
+    return !field.hasConstructorParameter()
+        && field.hasGetter()
+        && ignoredIn(owner, config).findIgnoredForDeserialization().stream()
+            .anyMatch(each -> Spellings.areAlike(each, field.getName()))
+        && Getters.fieldWithoutSetter(field.getGetter().getMember()) != null;
   }
 
   private static void add(

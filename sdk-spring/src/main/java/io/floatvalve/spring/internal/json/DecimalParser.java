@@ -3,7 +3,7 @@ package io.floatvalve.spring.internal.json;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.util.JsonParserDelegate;
-import io.floatvalve.internal.json.NumberRules;
+import io.floatvalve.internal.json.Decimals;
 import java.io.IOException;
 
 /** Makes a number in a map or tree a {@code BigDecimal} if a double would round it. */
@@ -31,6 +31,8 @@ class DecimalParser extends JsonParserDelegate {
   }
 
   private boolean needsDecimal() throws IOException {
-    return hasToken(JsonToken.VALUE_NUMBER_FLOAT) && NumberRules.needsDecimal(getText());
+    return hasToken(JsonToken.VALUE_NUMBER_FLOAT)
+        && Decimals.wouldRound(
+            getTextCharacters(), getTextOffset(), getTextLength(), getDoubleValue());
   }
 }

@@ -20,10 +20,9 @@ import io.floatvalve.internal.json.Outline;
 import io.floatvalve.internal.json.RuleViolation;
 import java.io.IOException;
 import java.lang.reflect.Type;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.function.SingletonSupplier;
 
 /** Writes and reads one type with Jackson 2. */
 public final class Jackson2Mapping implements JsonMapping {
@@ -50,11 +49,16 @@ public final class Jackson2Mapping implements JsonMapping {
 
   /** Takes an {@code Object}, so that its caller loads without Jackson 2. */
   public static Function<Type, Codec<?>> codecs(Object objectMapper) {
-    Supplier<ObjectMapper> copy =
-        SingletonSupplier.of(() -> new MapperWithRules((ObjectMapper) objectMapper));
+    ObjectMapper original = (ObjectMapper) objectMapper;
+    var latest = new AtomicReference<@Nullable MapperWithRules>();
     return declared -> {
-      JavaType type = copy.get().constructType(declared);
-      return new JsonMessages<>(type.getRawClass(), new Jackson2Mapping(copy.get(), type));
+      MapperWithRules copy = latest.get();
+      if (copy == null || !copy.isCopyOf(original)) { // a bean may configure the mapper later
+        copy = new MapperWithRules(original);
+        latest.set(copy);
+      }
+      JavaType type = copy.constructType(declared);
+      return new JsonMessages<>(type.getRawClass(), new Jackson2Mapping(copy, type));
     };
   }
 

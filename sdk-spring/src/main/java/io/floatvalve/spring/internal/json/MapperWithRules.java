@@ -1,8 +1,10 @@
 package io.floatvalve.spring.internal.json;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.databind.AbstractTypeResolver;
 import com.fasterxml.jackson.databind.AnnotationIntrospector;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.DeserializerFactoryConfig;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerFactory;
@@ -10,17 +12,31 @@ import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.Deserializers;
 import com.fasterxml.jackson.databind.deser.KeyDeserializers;
 import com.fasterxml.jackson.databind.deser.ValueInstantiators;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
+import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
+import java.util.List;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 
 /** A copy of the application's mapper. Its method {@code copy} would throw for most subclasses. */
 @SuppressWarnings("serial") // the mapper is never serialised
 final class MapperWithRules extends ObjectMapper {
+  private final List<Object> source;
+
   MapperWithRules(ObjectMapper original) {
     super(original);
+    source = settingsOf(original);
     enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
     if (!_deserializationConfig.hasExplicitTimeZone()) {
       disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+    }
+    if (!isEnabled(MapperFeature.ACCEPT_CASE_INSENSITIVE_PROPERTIES)) {
+      _deserializationConfig =
+          _deserializationConfig
+              .with(MapperFeature.ACCEPT_CASE_INSENSITIVE_PROPERTIES)
+              .withAppendedAnnotationIntrospector(new ExactCase());
     }
     setAnnotationIntrospectors(
         AnnotationIntrospector.pair(
@@ -31,6 +47,33 @@ final class MapperWithRules extends ObjectMapper {
     var factory = (BeanDeserializerFactory) _deserializationContext.getFactory();
     _deserializationContext =
         _deserializationContext.with(factory.withConfig(withRules(factory.getFactoryConfig())));
+  }
+
+  boolean isCopyOf(ObjectMapper original) {
+    return source.equals(settingsOf(original));
+  }
+
+  /** A mapper replaces these objects when it gets another setting or module. */
+  private static List<Object> settingsOf(ObjectMapper mapper) {
+    return List.of(
+        mapper.getSerializationConfig(),
+        mapper.getSerializerFactory(),
+        mapper.getDeserializationConfig(),
+        mapper.getDeserializationContext());
+  }
+
+  /**
+   * Leaves the mapper's tolerance of case to type IDs and exceptions. Other classes have {@link
+   * io.floatvalve.internal.json.Spellings}, with which "E" does not overwrite "e".
+   */
+  private static final class ExactCase extends NopAnnotationIntrospector {
+    @Override
+    public JsonFormat.@Nullable Value findFormat(Annotated type) {
+      return type instanceof AnnotatedClass && !Throwable.class.isAssignableFrom(type.getRawType())
+          ? JsonFormat.Value.empty()
+              .withoutFeature(JsonFormat.Feature.ACCEPT_CASE_INSENSITIVE_PROPERTIES)
+          : null;
+    }
   }
 
   /** A module's modifier would run first, but those of the application expect Jackson's classes. */

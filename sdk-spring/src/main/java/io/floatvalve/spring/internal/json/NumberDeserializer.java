@@ -97,7 +97,8 @@ final class NumberDeserializer extends DelegatingDeserializer {
 
   private static void requireInteger(JsonParser parser) throws IOException {
     if (parser.hasToken(JsonToken.VALUE_NUMBER_FLOAT)) {
-      NumberRules.requireInteger(parser.getText());
+      // The parser then converts this exact value, instead of a double.
+      NumberRules.requireInteger(parser.getDecimalValue());
     }
   }
 }

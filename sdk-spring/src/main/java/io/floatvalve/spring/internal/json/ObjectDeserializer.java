@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializer;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
+import com.fasterxml.jackson.databind.node.TreeTraversingParser;
 import io.floatvalve.internal.json.ObjectNames;
 import io.floatvalve.internal.json.Outline;
 import io.floatvalve.internal.json.Spellings;
@@ -55,6 +56,8 @@ final class ObjectDeserializer extends DelegatingDeserializer {
     ObjectNames names = names(spellings, context);
     boolean topLevel =
         parser == context.getParser()
+            && !(parser
+                instanceof TreeTraversingParser) // a part, from the application's deserializer
             && parser.hasToken(JsonToken.START_OBJECT)
             && isTopLevel(parser.getParsingContext().getParent());
     Object value;

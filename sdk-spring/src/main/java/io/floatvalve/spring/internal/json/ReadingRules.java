@@ -43,10 +43,12 @@ final class ReadingRules extends BeanDeserializerModifier {
       }
     }
     List<BeanPropertyDefinition> fields = bean.findProperties();
-    if (!hasAnySetter(bean, config)) {
-      fields.stream()
-          .filter(setter -> fields.stream().anyMatch(each -> hides(setter, each)))
-          .forEach(setter -> builder.removeProperty(setter.getFullName()));
+    boolean renames = !hasAnySetter(bean, config);
+    for (BeanPropertyDefinition each : fields) {
+      if ((renames && fields.stream().anyMatch(other -> hides(each, other)))
+          || DataFields.isIgnoredAsGetter(each, bean.getClassInfo(), config)) {
+        builder.removeProperty(each.getFullName());
+      }
     }
     return builder;
   }

@@ -26,7 +26,9 @@ final class WritingRules extends BeanSerializerModifier {
   public JsonSerializer<?> modifySerializer(
       SerializationConfig config, BeanDescription bean, JsonSerializer<?> standard) {
     Class<?> type = bean.getBeanClass();
-    String problem = OtherJackson.VERSION_3.inWriting(type, bean.getClassInfo()::getAnnotation);
+    String problem =
+        OtherJackson.VERSION_3.inWriting(
+            type, bean.getClassInfo()::getAnnotation, config.getPropertyNamingStrategy() != null);
     if (!ClassRules.isStandard(standard)) {
       return standard;
     } else if (problem != null) {

@@ -1,0 +1,173 @@
+package io.floatvalve.json;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Classes and values that resemble those for which a rule was made, but need no repair. */
+final class UnusualClassesTest {
+  public static final class Invoice {
+    public String id;
+    public long cents;
+
+    Invoice() {}
+
+    public Invoice(String id, BigDecimal amount) {
+      this.id = id;
+      cents = amount.movePointRight(2).longValueExact();
+    }
+  }
+
+  public static final class Job {
+    private Duration timeout;
+    public String id;
+
+    Job() {}
+
+    public Job(String id, long timeout) {
+      this.id = id;
+      this.timeout = Duration.ofMillis(timeout);
+    }
+
+    public long getTimeout() {
+      return timeout.toMillis();
+    }
+  }
+
+  static class Entity {
+    String id;
+  }
+
+  public static final class Stock extends Entity {
+    public int count;
+
+    Stock() {}
+
+    public Stock(String id, int count) {
+      this.id = id;
+      this.count = count;
+    }
+  }
+
+  public static final class Country {
+    public String name = "Peru";
+
+    public String isoCode() {
+      return "PE";
+    }
+  }
+
+  @JsonIgnoreProperties("admin")
+  public static final class User {
+    public String id;
+    private boolean isAdmin;
+
+    public boolean isAdmin() {
+      return isAdmin;
+    }
+  }
+
+  record Aliased(@JsonAlias("customerNo") String customerId) {}
+
+  record Part(String name) {}
+
+  record Whole(@JsonDeserialize(using = ThroughATree.class) Part part) {}
+
+  static final class ThroughATree extends JsonDeserializer<Part> {
+    @Override
+    public Part deserialize(JsonParser json, DeserializationContext unused) throws IOException {
+      JsonNode tree = json.readValueAsTree();
+      return json.getCodec().treeToValue(tree, Part.class);
+    }
+  }
+
+  @Test
+  void valueThatOnlyASkippedConstructorTakes_isAnError() throws Exception {
+    Side side = Ours.JSON_CODEC.side;
+
+    assertThat(side.value("{'id':'a','cents':1990}", Invoice.class).cents).isEqualTo(1990);
+    assertThatThrownBy(() -> side.value("{'id':'a','amount':19.90}", Invoice.class))
+        .hasMessageContainingAll("'amount', which only a constructor takes", "@JsonCreator");
+  }
+
+  @Test
+  void constructorThatConvertsAField_orSetsAnInheritedOne_isCalled() throws Exception {
+    Side side = Ours.JSON_CODEC.side;
+
+    assertThat(side.value(side.text(new Job("a", 5000)), Job.class).getTimeout()).isEqualTo(5000);
+    assertThat(side.value("{'id':'a','count':1}", Stock.class).id).isEqualTo("a");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void methodThatBeginsWithIs_isNoField(Ours way) throws Exception {
+    assertThat(way.side.text(new Country())).isEqualTo("{'name':'Peru'}");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void fieldThatIsIgnoredUnderTheNameOfItsGetter_staysUnset(Ours way) throws Exception {
+    assertThat(way.side.value("{'id':'a','isAdmin':true,'admin':true}", User.class).isAdmin())
+        .isFalse();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void alias_hasOtherSpellingsToo(Ours way) throws Exception {
+    assertThat(way.side.value("{'CustomerNo':'7'}", Aliased.class)).isEqualTo(new Aliased("7"));
+  }
+
+  @Test
+  void jackson2_readsATypeIdInAnotherCase_andANestedTreeWithOnlyUnknownNames() throws Exception {
+    Side side = Ours.BOOT_3.side;
+
+    assertThat(side.value("{'Type':'closed','Reason':'a'}", Models.Kind.class))
+        .isEqualTo(new Models.Closed("a"));
+    assertThat(side.value("{'part':{'other':1}}", Whole.class))
+        .isEqualTo(new Whole(new Part(null)));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void untypedNumber_isADoubleIfOneWasWritten_andOtherwiseKeepsItsDigits(Ours way)
+      throws Exception {
+    Random random = new Random(1);
+    for (int i = 0; i < 2000; i++) {
+      double value = random.nextGaussian() * Math.pow(10, random.nextInt(23) - 8);
+      BigDecimal asInC = new BigDecimal(value, new MathContext(17));
+      asInC = asInC.setScale(Math.max(1, asInC.scale())); // an integer would be read as a long
+      BigDecimal next = asInC.add(asInC.ulp());
+
+      List<?> read =
+          way.side.value(
+              "[%s,%s,%s]".formatted(value, asInC.toPlainString(), next.toPlainString()),
+              List.class);
+
+      assertThat(read.get(0)).isEqualTo(value);
+      assertThat(read.get(1)).isEqualTo(value);
+      if (read.get(2) instanceof Double other) {
+        var digits = new MathContext(next.stripTrailingZeros().precision());
+        assertThat(List.of(new BigDecimal(other, digits), BigDecimal.valueOf(other)))
+            .anyMatch(each -> each.compareTo(next) == 0, "is " + next);
+      } else {
+        assertThat((BigDecimal) read.get(2)).isEqualByComparingTo(next);
+      }
+    }
+  }
+}
