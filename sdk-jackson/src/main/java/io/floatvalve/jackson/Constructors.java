@@ -3,6 +3,7 @@ package io.floatvalve.jackson;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import io.floatvalve.internal.json.Spellings;
 import java.lang.invoke.MethodType;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.Parameter;
 import java.util.List;
 import java.util.Optional;
@@ -11,6 +12,7 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.AnnotationIntrospector;
+import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.cfg.ConstructorDetector;
 import tools.jackson.databind.cfg.MapperConfig;
@@ -58,17 +60,33 @@ final class Constructors extends NopAnnotationIntrospector {
       List<PotentialCreator> constructors,
       List<PotentialCreator> factories,
       Optional<PotentialCreator> withoutParameters) {
-    if (withoutParameters.isEmpty() || constructors.size() != 1) {
+    if (constructors.size() != 1) {
       return null;
     }
     PotentialCreator other = constructors.get(0).introspectParamNames(config);
+    if (withoutParameters.isEmpty()) {
+      return isPrivateWithOneField(other, type) ? other : null;
+    }
     if (!other.creator().isPublic() || !other.hasNameOrInjectForAllParams(config)) {
       return null;
     }
-    List<BeanPropertyDefinition> fields = DataFields.of(type.getType(), withoutException).toList();
+    List<BeanPropertyDefinition> fields =
+        DataFields.describe(type.getType(), withoutException).findProperties();
     return IntStream.range(0, other.paramCount()).anyMatch(i -> isNeeded(other, i, type, fields))
         ? other
         : null;
+  }
+
+  /** The setting for such a constructor would also make it replace a factory such as valueOf. */
+  private boolean isPrivateWithOneField(PotentialCreator constructor, AnnotatedClass type) {
+    if (constructor.paramCount() != 1
+        || !Modifier.isPrivate(constructor.creator().getMember().getModifiers())) {
+      return false;
+    }
+    BeanDescription bean = DataFields.describe(type.getType(), withoutException);
+    return bean.findJsonValueAccessor() == null
+        && bean.findProperties().stream()
+            .anyMatch(each -> each.getInternalName().equals(constructor.implicitNameSimple(0)));
   }
 
   private static boolean isNeeded(

@@ -24,17 +24,14 @@ import tools.jackson.databind.util.NameTransformer;
 final class DataFields {
   private DataFields() {}
 
-  static Stream<BeanPropertyDefinition> of(JavaType type, MapperConfig<?> config) {
+  static BeanDescription describe(JavaType type, MapperConfig<?> config) {
     ClassIntrospector classes = config.classIntrospectorInstance();
-    return classes
-        .introspectForDeserialization(type, classes.introspectClassAnnotations(type))
-        .findProperties()
-        .stream();
+    return classes.introspectForDeserialization(type, classes.introspectClassAnnotations(type));
   }
 
   /** Returns the names that the fields have in the JSON. */
   static Stream<String> namesOf(JavaType type, MapperConfig<?> config) {
-    return of(type, config).map(BeanPropertyDefinition::getName);
+    return describe(type, config).findProperties().stream().map(BeanPropertyDefinition::getName);
   }
 
   static boolean existIn(AnnotatedClass type, MapperConfig<?> config) {

@@ -1,6 +1,7 @@
 package io.floatvalve.internal.json;
 
 import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
@@ -30,8 +31,8 @@ public final class Getters {
   }
 
   /**
-   * Returns "isGift" for the getter {@code isGift}, or "eTag" for {@code getETag}, if only the
-   * field can take the value. Jackson sets a private field only if it knows its getter.
+   * Returns "isGift" for the getter {@code isGift}, or "eTag" for {@code getETag}, if no setter can
+   * take the value. Jackson sets a private field only if it knows its getter.
    */
   public static @Nullable String fieldWithoutSetter(Member member) {
     if (!(member instanceof Method getter)
@@ -41,7 +42,7 @@ public final class Getters {
     }
     return Stream.of(getter.getDeclaringClass().getDeclaredFields())
         .filter(each -> (each.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0)
-        .filter(each -> isMisnamed(getter, each) && !hasOtherWayIn(each))
+        .filter(each -> isMisnamed(getter, each) && (!hasOtherWayIn(each) || isOnlyParameter(each)))
         .map(Field::getName)
         .findFirst()
         .orElse(null);
@@ -57,6 +58,14 @@ public final class Getters {
     return name.matches(".?[A-Z].*")
         && getter.getName().replaceFirst("^(get|is)", "").equalsIgnoreCase(name)
         && !getter.getName().equals(name); // a fluent accessor is no getter
+  }
+
+  /** Jackson passes a single parameter the whole value, unless it knows a getter of that name. */
+  private static boolean isOnlyParameter(Field field) {
+    Constructor<?>[] all = field.getDeclaringClass().getDeclaredConstructors();
+    return all.length == 1
+        && all[0].getParameterCount() == 1
+        && all[0].getParameters()[0].getName().equals(field.getName());
   }
 
   private static boolean isNamed(AnnotatedElement member) {

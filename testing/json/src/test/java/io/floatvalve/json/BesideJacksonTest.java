@@ -31,7 +31,13 @@ final class BesideJacksonTest {
     printCounts(real, found);
     found.addAll(
         compare(
-            new GeneratedClasses(generated).addEachPair().addWide().addDrawn(60, 1).compile(), 1));
+            new GeneratedClasses(generated)
+                .addEachPair()
+                .addSingleFields()
+                .addWide()
+                .addDrawn(60, 1)
+                .compile(),
+            1));
 
     assertThat(real).hasSizeGreaterThan(300);
     assertAllAreRules(found);

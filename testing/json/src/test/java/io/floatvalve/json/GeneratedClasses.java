@@ -46,6 +46,17 @@ final class GeneratedClasses {
     return this;
   }
 
+  /** Jackson treats a constructor with one parameter differently, depending on its name. */
+  GeneratedClasses addSingleFields() throws IOException {
+    for (Form form : Form.values()) {
+      for (Kind kind :
+          List.of(Kind.TEXT, Kind.LIST, Kind.BOOLEAN_WITH_IS, Kind.SECOND_CAPITAL, Kind.CAPITALS)) {
+        add(form, List.of(Field.of(kind)), List.of(kind));
+      }
+    }
+    return this;
+  }
+
   /** Adds a class with more fields than a {@code long} has bits. */
   GeneratedClasses addWide() throws IOException {
     List<Field> fields =

@@ -2,6 +2,7 @@ package io.floatvalve.json;
 
 import static io.floatvalve.json.Outcome.End.CHANGED;
 import static io.floatvalve.json.Outcome.End.NOT_READ;
+import static io.floatvalve.json.Outcome.End.NOT_WRITTEN;
 
 import io.floatvalve.json.Difference.Promise;
 import java.util.List;
@@ -68,12 +69,16 @@ record Rule(String page, String words, Predicate<Difference> explains) {
                                   "ContainerConfig",
                                   "ExposedPorts",
                                   "Info",
+                                  "VolumeBinds",
                                   "Volumes",
                                   "VolumesRW")))),
           new Rule(
               "json.md",
               "a class that would be written as `{}`",
-              each -> each.way() == Ours.BOOT_3 && each.isOf("DockerObjectAccessor")));
+              each ->
+                  each.way() == Ours.BOOT_3
+                      && each.ends(NOT_WRITTEN)
+                      && each.isOf("DockerObjectAccessor", "ExposedPorts", "Volumes")));
 
   @Override
   public String toString() {
