@@ -1,5 +1,6 @@
 package io.floatvalve.jackson;
 
+import com.fasterxml.jackson.annotation.JacksonAnnotation;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import io.floatvalve.internal.json.Spellings;
 import java.lang.invoke.MethodType;
@@ -18,6 +19,7 @@ import tools.jackson.databind.cfg.ConstructorDetector;
 import tools.jackson.databind.cfg.MapperConfig;
 import tools.jackson.databind.deser.bean.BeanDeserializerBase;
 import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.AnnotatedParameter;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.introspect.NopAnnotationIntrospector;
 import tools.jackson.databind.introspect.PotentialCreator;
@@ -95,7 +97,7 @@ final class Constructors extends NopAnnotationIntrospector {
       AnnotatedClass type,
       List<BeanPropertyDefinition> fields) {
     String name = String.valueOf(constructor.implicitNameSimple(index));
-    Class<?> given = boxed(constructor.param(index).getRawType());
+    AnnotatedParameter given = constructor.param(index);
     List<BeanPropertyDefinition> alike =
         fields.stream().filter(each -> Spellings.areAlike(each.getInternalName(), name)).toList();
     if (!alike.isEmpty()) {
@@ -107,11 +109,14 @@ final class Constructors extends NopAnnotationIntrospector {
             .anyMatch(each -> Spellings.areAlike(each.getName(), name));
   }
 
-  /** A constructor that takes another type converts the value, as from milliseconds. */
-  private static boolean canBeSet(BeanPropertyDefinition field, Class<?> given) {
-    Class<?> type = boxed(field.getRawPrimaryType());
+  /** A parameter with another type or its own annotations converts the value. */
+  private static boolean canBeSet(BeanPropertyDefinition field, AnnotatedParameter given) {
     return (field.hasSetter() || field.hasField())
-        && (type.isAssignableFrom(given) || given.isAssignableFrom(type));
+        && boxed(field.getRawPrimaryType()) == boxed(given.getRawType())
+        && field.getPrimaryType().getBindings().equals(given.getType().getBindings())
+        && given
+            .annotations()
+            .noneMatch(each -> each.annotationType().isAnnotationPresent(JacksonAnnotation.class));
   }
 
   private static Class<?> boxed(Class<?> type) {

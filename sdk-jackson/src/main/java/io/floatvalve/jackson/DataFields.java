@@ -55,6 +55,10 @@ final class DataFields {
         .findIgnoredForDeserialization()
         .forEach(spellings::addIgnored);
     Constructors.skippedParameters(standard, bean.getClassInfo(), config)
+        .filter(
+            name ->
+                bean.findProperties().stream()
+                    .noneMatch(each -> Spellings.areAlike(each.getInternalName(), name)))
         .forEach(spellings::addSkipped);
     return spellings.build();
   }

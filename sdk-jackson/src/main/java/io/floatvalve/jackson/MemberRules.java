@@ -1,5 +1,6 @@
 package io.floatvalve.jackson;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.floatvalve.internal.json.Getters;
 import io.floatvalve.internal.json.OtherJackson;
 import org.jspecify.annotations.Nullable;
@@ -20,9 +21,14 @@ final class MemberRules extends NopAnnotationIntrospector {
       return null;
     }
     String name = Getters.fieldOfIdeAccessor(member.getMember());
-    return name == null && config instanceof DeserializationConfig
+    return name == null && config instanceof DeserializationConfig && !isReadOnly(member)
         ? Getters.fieldWithoutSetter(member.getMember())
         : name;
+  }
+
+  private static boolean isReadOnly(AnnotatedMember getter) {
+    JsonProperty named = getter.getAnnotation(JsonProperty.class);
+    return named != null && named.access() == JsonProperty.Access.READ_ONLY;
   }
 
   @Override

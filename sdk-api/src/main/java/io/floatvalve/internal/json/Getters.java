@@ -24,8 +24,7 @@ public final class Getters {
     }
     String field = name.replaceFirst("get|set|is", "");
     return !isNamed(method) // isoDate() is no accessor, because there is no field oDate
-            && Stream.of(method.getDeclaringClass().getDeclaredFields())
-                .anyMatch(each -> Spellings.areAlike(each.getName(), field))
+            && fieldsOf(method).anyMatch(each -> Spellings.areAlike(each.getName(), field))
         ? field
         : null;
   }
@@ -40,12 +39,16 @@ public final class Getters {
         || getter.getDeclaringClass().isRecord()) {
       return null;
     }
-    return Stream.of(getter.getDeclaringClass().getDeclaredFields())
-        .filter(each -> (each.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0)
+    return fieldsOf(getter)
         .filter(each -> isMisnamed(getter, each) && (!hasOtherWayIn(each) || isOnlyParameter(each)))
         .map(Field::getName)
         .findFirst()
         .orElse(null);
+  }
+
+  private static Stream<Field> fieldsOf(Method accessor) {
+    return Stream.of(accessor.getDeclaringClass().getDeclaredFields())
+        .filter(each -> (each.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0);
   }
 
   private static boolean isMisnamed(Method getter, Field field) {

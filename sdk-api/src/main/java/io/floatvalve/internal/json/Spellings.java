@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The names under which the fields of one class are read. Besides its exact name and its aliases, a
  * field has other spellings: with another case, other separators, or with or without the "is" of a
- * boolean.
+ * boolean. An alias may differ only in case.
  */
 public final class Spellings {
   record Field(String name, int index) {}
@@ -24,6 +24,7 @@ public final class Spellings {
 
   private final Map<String, Field> exact;
   private final Map<String, Candidates> similar;
+  private final Map<String, Candidates> aliasesInLowerCase;
   private final Map<String, String> skippedByStem;
   private final boolean needsKnownName;
   private final @Nullable String firstName;
@@ -42,6 +43,7 @@ public final class Spellings {
     }
     exact = builder.exact;
     similar = byStem;
+    aliasesInLowerCase = builder.aliasesInLowerCase;
     skippedByStem = builder.skippedByStem;
     usual = new Usual[exact.size()];
     needsKnownName = builder.needsKnownName;
@@ -53,6 +55,7 @@ public final class Spellings {
     private final Map<String, Field> exact = new HashMap<>();
     private final Map<String, Candidates> byStem = new HashMap<>();
     private final Map<String, Candidates> booleansByStem = new HashMap<>();
+    private final Map<String, Candidates> aliasesInLowerCase = new HashMap<>();
     private final Map<String, String> skippedByStem = new HashMap<>();
     private boolean needsKnownName;
     private @Nullable String firstName;
@@ -71,7 +74,8 @@ public final class Spellings {
       aliases.forEach(
           each -> {
             exact.putIfAbsent(each, field);
-            addSpelling(each, name);
+            aliasesInLowerCase.putIfAbsent(
+                each.toLowerCase(Locale.ROOT), new Candidates(List.of(field), false));
           });
       if (type == boolean.class || type == Boolean.class) {
         boolean prefixed = hasIs(name);
@@ -172,7 +176,10 @@ public final class Spellings {
 
   @Nullable Candidates similarTo(String name) {
     Candidates known = similar.get(name);
-    return known != null ? known : similar.get(stem(name));
+    Candidates found = known != null ? known : similar.get(stem(name));
+    return found != null || aliasesInLowerCase.isEmpty()
+        ? found
+        : aliasesInLowerCase.get(name.toLowerCase(Locale.ROOT));
   }
 
   /** Throws if only a constructor that is not called knows this name. */

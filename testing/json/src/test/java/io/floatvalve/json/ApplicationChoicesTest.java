@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.deser.BeanDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.module.SimpleModule;
@@ -96,6 +96,9 @@ final class ApplicationChoicesTest {
     }
   }
 
+  @JsonIgnoreProperties("currency")
+  interface WithoutCurrency {}
+
   record Meeting(ZonedDateTime at) {}
 
   record Logged(@JsonFormat(shape = JsonFormat.Shape.STRING) ZonedDateTime at) {}
@@ -175,11 +178,11 @@ final class ApplicationChoicesTest {
   void laterSettingOfJackson2_appliesToLaterCodecs() throws Exception {
     ObjectMapper mapper = new ObjectMapper();
     Side side = using(mapper);
-    assertThat(side.text(new Order("1", "EUR"))).contains("'id'");
+    assertThat(side.text(new Converted())).isEqualTo("{'id':null}");
 
-    mapper.setPropertyNamingStrategy(PropertyNamingStrategies.UPPER_CAMEL_CASE);
+    mapper.addMixIn(Order.class, WithoutCurrency.class);
 
-    assertThat(side.text(new Order("1", "EUR"))).contains("'Id'");
+    assertThat(side.text(new Order("1", "EUR"))).isEqualTo("{'id':'1'}");
   }
 
   @Test

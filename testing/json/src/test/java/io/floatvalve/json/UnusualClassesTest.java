@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -85,6 +87,32 @@ final class UnusualClassesTest {
 
   record Aliased(@JsonAlias("customerNo") String customerId) {}
 
+  public static final class Repository {
+    public String id;
+
+    @JsonProperty("html_url")
+    public String url;
+
+    Repository() {}
+
+    public Repository(String id, String url) {
+      this.id = id;
+      this.url = url;
+    }
+  }
+
+  public static final class Envelope {
+    public String id;
+    public List<?> parts;
+
+    Envelope() {}
+
+    public Envelope(String id, List<Part> parts) {
+      this.id = id;
+      this.parts = parts;
+    }
+  }
+
   record Part(String name) {}
 
   record Whole(@JsonDeserialize(using = ThroughATree.class) Part part) {}
@@ -93,7 +121,7 @@ final class UnusualClassesTest {
     @Override
     public Part deserialize(JsonParser json, DeserializationContext unused) throws IOException {
       JsonNode tree = json.readValueAsTree();
-      return json.getCodec().treeToValue(tree, Part.class);
+      return ((ObjectMapper) json.getCodec()).convertValue(tree, Part.class);
     }
   }
 
@@ -104,6 +132,7 @@ final class UnusualClassesTest {
     assertThat(side.value("{'id':'a','cents':1990}", Invoice.class).cents).isEqualTo(1990);
     assertThatThrownBy(() -> side.value("{'id':'a','amount':19.90}", Invoice.class))
         .hasMessageContainingAll("'amount', which only a constructor takes", "@JsonCreator");
+    assertThat(side.value("{'html_url':'a','url':'b'}", Repository.class).url).isEqualTo("a");
   }
 
   @Test
@@ -112,6 +141,8 @@ final class UnusualClassesTest {
 
     assertThat(side.value(side.text(new Job("a", 5000)), Job.class).getTimeout()).isEqualTo(5000);
     assertThat(side.value("{'id':'a','count':1}", Stock.class).id).isEqualTo("a");
+    assertThat(side.value("{'parts':[{'name':'a'}]}", Envelope.class).parts)
+        .isEqualTo(List.of(new Part("a")));
   }
 
   @ParameterizedTest
@@ -129,8 +160,10 @@ final class UnusualClassesTest {
 
   @ParameterizedTest
   @EnumSource
-  void alias_hasOtherSpellingsToo(Ours way) throws Exception {
+  void alias_mayDifferOnlyInCase(Ours way) throws Exception {
     assertThat(way.side.value("{'CustomerNo':'7'}", Aliased.class)).isEqualTo(new Aliased("7"));
+    assertThat(way.side.value("{'customer_id':'7','customer_no':'8'}", Aliased.class))
+        .isEqualTo(new Aliased("7"));
   }
 
   @Test

@@ -20,7 +20,8 @@ import io.floatvalve.internal.json.Outline;
 import io.floatvalve.internal.json.RuleViolation;
 import java.io.IOException;
 import java.lang.reflect.Type;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +38,7 @@ public final class Jackson2Mapping implements JsonMapping {
   private Jackson2Mapping(ObjectMapper mapper, JavaType type) {
     this.mapper = mapper;
     this.type = type;
-    reader = mapper.readerFor(type);
+    reader = mapper.readerFor(type).withAttribute(ObjectDeserializer.WHOLE_PAYLOAD, true);
     hasOwnParser = findDeserializer() instanceof ObjectDeserializer;
     // A generic type needs the declaration for the type information of its content. Other values
     // are written as their own class, so that a subclass keeps its fields.
@@ -49,17 +50,16 @@ public final class Jackson2Mapping implements JsonMapping {
 
   /** Takes an {@code Object}, so that its caller loads without Jackson 2. */
   public static Function<Type, Codec<?>> codecs(Object objectMapper) {
-    ObjectMapper original = (ObjectMapper) objectMapper;
-    var latest = new AtomicReference<@Nullable MapperWithRules>();
-    return declared -> {
-      MapperWithRules copy = latest.get();
-      if (copy == null || !copy.isCopyOf(original)) { // a bean may configure the mapper later
-        copy = new MapperWithRules(original);
-        latest.set(copy);
-      }
-      JavaType type = copy.constructType(declared);
-      return new JsonMessages<>(type.getRawClass(), new Jackson2Mapping(copy, type));
-    };
+    // Each type gets its own copy, because a bean may configure the mapper between two codecs.
+    Map<Type, Codec<?>> codecs = new ConcurrentHashMap<>();
+    return declared ->
+        codecs.computeIfAbsent(
+            declared,
+            unused -> {
+              ObjectMapper copy = new MapperWithRules((ObjectMapper) objectMapper);
+              JavaType type = copy.constructType(declared);
+              return new JsonMessages<>(type.getRawClass(), new Jackson2Mapping(copy, type));
+            });
   }
 
   @Override

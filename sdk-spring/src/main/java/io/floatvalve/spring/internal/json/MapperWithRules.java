@@ -15,7 +15,6 @@ import com.fasterxml.jackson.databind.deser.ValueInstantiators;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
 import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
-import java.util.List;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -23,11 +22,8 @@ import org.jspecify.annotations.Nullable;
 /** A copy of the application's mapper. Its method {@code copy} would throw for most subclasses. */
 @SuppressWarnings("serial") // the mapper is never serialised
 final class MapperWithRules extends ObjectMapper {
-  private final List<Object> source;
-
   MapperWithRules(ObjectMapper original) {
     super(original);
-    source = settingsOf(original);
     enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
     if (!_deserializationConfig.hasExplicitTimeZone()) {
       disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
@@ -47,19 +43,6 @@ final class MapperWithRules extends ObjectMapper {
     var factory = (BeanDeserializerFactory) _deserializationContext.getFactory();
     _deserializationContext =
         _deserializationContext.with(factory.withConfig(withRules(factory.getFactoryConfig())));
-  }
-
-  boolean isCopyOf(ObjectMapper original) {
-    return source.equals(settingsOf(original));
-  }
-
-  /** A mapper replaces these objects when it gets another setting or module. */
-  private static List<Object> settingsOf(ObjectMapper mapper) {
-    return List.of(
-        mapper.getSerializationConfig(),
-        mapper.getSerializerFactory(),
-        mapper.getDeserializationConfig(),
-        mapper.getDeserializationContext());
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.floatvalve.spring.internal.json;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMethod;
@@ -20,9 +21,14 @@ final class MemberRules extends NopAnnotationIntrospector {
 
   @Override
   public @Nullable String findImplicitPropertyName(AnnotatedMember member) {
-    return forReading && member instanceof AnnotatedMethod
+    return forReading && member instanceof AnnotatedMethod && !isReadOnly(member)
         ? Getters.fieldWithoutSetter(member.getMember())
         : null;
+  }
+
+  private static boolean isReadOnly(AnnotatedMember getter) {
+    JsonProperty named = getter.getAnnotation(JsonProperty.class);
+    return named != null && named.access() == JsonProperty.Access.READ_ONLY;
   }
 
   @Override

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializer;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
-import com.fasterxml.jackson.databind.node.TreeTraversingParser;
 import io.floatvalve.internal.json.ObjectNames;
 import io.floatvalve.internal.json.Outline;
 import io.floatvalve.internal.json.Spellings;
@@ -22,6 +21,9 @@ final class ObjectDeserializer extends DelegatingDeserializer {
   private interface Reading {
     Object apply(JsonParser parser) throws IOException;
   }
+
+  /** A deserializer of the application may pass a part of the payload to the mapper, without it. */
+  static final Object WHOLE_PAYLOAD = new Object();
 
   private final Spellings spellings;
 
@@ -56,8 +58,7 @@ final class ObjectDeserializer extends DelegatingDeserializer {
     ObjectNames names = names(spellings, context);
     boolean topLevel =
         parser == context.getParser()
-            && !(parser
-                instanceof TreeTraversingParser) // a part, from the application's deserializer
+            && context.getAttribute(WHOLE_PAYLOAD) != null
             && parser.hasToken(JsonToken.START_OBJECT)
             && isTopLevel(parser.getParsingContext().getParent());
     Object value;
