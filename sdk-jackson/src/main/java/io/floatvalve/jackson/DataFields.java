@@ -4,10 +4,13 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.floatvalve.internal.json.ClassRules;
 import io.floatvalve.internal.json.Getters;
 import io.floatvalve.internal.json.Spellings;
+import java.util.Set;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.AnnotationIntrospector;
 import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.BeanProperty;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.PropertyName;
@@ -61,6 +64,16 @@ final class DataFields {
                     .noneMatch(each -> Spellings.areAlike(each.getInternalName(), name)))
         .forEach(spellings::addSkipped);
     return spellings.build();
+  }
+
+  /** Returns the names that a field tells Jackson to ignore in its value. */
+  static Set<String> ignoredBy(@Nullable BeanProperty field, MapperConfig<?> config) {
+    AnnotatedMember member = field == null ? null : field.getMember();
+    JsonIgnoreProperties.Value ignored =
+        member == null
+            ? null
+            : config.getAnnotationIntrospector().findPropertyIgnoralByName(config, member);
+    return ignored == null ? Set.of() : ignored.findIgnoredForDeserialization();
   }
 
   /** The class may ignore "admin", which Jackson does not connect with the field isAdmin. */

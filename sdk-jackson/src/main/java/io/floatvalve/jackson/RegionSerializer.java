@@ -11,6 +11,7 @@ import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.ext.javatime.ser.ZonedDateTimeSerializer;
+import tools.jackson.databind.ext.javatime.ser.key.ZonedDateTimeKeySerializer;
 import tools.jackson.databind.jsontype.TypeSerializer;
 import tools.jackson.databind.ser.std.StdSerializer;
 
@@ -23,12 +24,26 @@ final class RegionSerializer extends StdSerializer<ZonedDateTime> {
   }
 
   static ValueSerializer<?> wrapIfNeeded(ValueSerializer<?> found, SerializationConfig config) {
-    return found != STANDARD
-            || config.hasExplicitTimeZone()
-            || config.isEnabled(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
-            || config.isEnabled(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS)
-        ? found
-        : new RegionSerializer();
+    return found != STANDARD || hasChosen(config) ? found : new RegionSerializer();
+  }
+
+  static ValueSerializer<?> wrapKeysIfNeeded(ValueSerializer<?> found, SerializationConfig config) {
+    if (found != ZonedDateTimeKeySerializer.INSTANCE || hasChosen(config)) {
+      return found;
+    }
+    return new ValueSerializer<ZonedDateTime>() {
+      @Override
+      public void serialize(ZonedDateTime key, JsonGenerator json, SerializationContext context) {
+        TimeRules.requireFixedOffsetInKey(key);
+        ZonedDateTimeKeySerializer.INSTANCE.serialize(key, json, context);
+      }
+    };
+  }
+
+  private static boolean hasChosen(SerializationConfig config) {
+    return config.hasExplicitTimeZone()
+        || config.isEnabled(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
+        || config.isEnabled(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS);
   }
 
   @Override

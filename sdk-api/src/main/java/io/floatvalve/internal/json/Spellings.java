@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,17 +23,14 @@ public final class Spellings {
   /** The name that has first been seen at one position of an object, and its exact field. */
   private record Usual(String name, @Nullable Field field) {}
 
+  private final Builder builder;
   private final Map<String, Field> exact;
   private final Map<String, Candidates> similar;
-  private final Map<String, Candidates> aliasesInLowerCase;
-  private final Map<String, String> skippedByStem;
-  private final boolean needsKnownName;
-  private final @Nullable String firstName;
 
   /** Threads may overwrite each other's entries, which are immutable and equally right. */
   private final @Nullable Usual[] usual;
 
-  private Spellings(Builder builder) {
+  private Spellings(Builder builder, Map<String, Field> exact) {
     Map<String, Candidates> byStem = new HashMap<>(builder.booleansByStem);
     byStem.putAll(builder.byStem);
     for (String name : builder.exact.keySet()) { // saves finding the stem of the common spellings
@@ -41,13 +39,10 @@ public final class Spellings {
           name.isEmpty() ? name : Character.toUpperCase(name.charAt(0)) + name.substring(1);
       Stream.of(snake, pascal).forEach(each -> byStem.putIfAbsent(each, byStem.get(stem(each))));
     }
-    exact = builder.exact;
+    this.builder = builder;
+    this.exact = exact;
     similar = byStem;
-    aliasesInLowerCase = builder.aliasesInLowerCase;
-    skippedByStem = builder.skippedByStem;
     usual = new Usual[exact.size()];
-    needsKnownName = builder.needsKnownName;
-    firstName = builder.firstName;
   }
 
   /** Collects what Jackson knows about a class. */
@@ -119,8 +114,15 @@ public final class Spellings {
     }
 
     public Spellings build() {
-      return new Spellings(this);
+      return new Spellings(this, exact);
     }
+  }
+
+  /** Returns the spellings for the value of a field that has {@code @JsonIgnoreProperties}. */
+  public Spellings ignoring(Set<String> names) {
+    Map<String, Field> known = new HashMap<>(exact);
+    names.forEach(name -> known.putIfAbsent(name, new Field(name, known.size())));
+    return new Spellings(builder, known);
   }
 
   /** Returns whether one name is another spelling of the other, such as "gift" of "isGift". */
@@ -154,7 +156,7 @@ public final class Spellings {
 
   /** Returns the name of the first field that can be set, or null if there is none. */
   @Nullable String firstName() {
-    return firstName;
+    return builder.firstName;
   }
 
   @Nullable Field exact(String name) {
@@ -177,14 +179,15 @@ public final class Spellings {
   @Nullable Candidates similarTo(String name) {
     Candidates known = similar.get(name);
     Candidates found = known != null ? known : similar.get(stem(name));
-    return found != null || aliasesInLowerCase.isEmpty()
+    return found != null || builder.aliasesInLowerCase.isEmpty()
         ? found
-        : aliasesInLowerCase.get(name.toLowerCase(Locale.ROOT));
+        : builder.aliasesInLowerCase.get(name.toLowerCase(Locale.ROOT));
   }
 
   /** Throws if only a constructor that is not called knows this name. */
   void requireNotSkipped(String unknownName) {
-    String parameter = skippedByStem.isEmpty() ? null : skippedByStem.get(stem(unknownName));
+    Map<String, String> skipped = builder.skippedByStem;
+    String parameter = skipped.isEmpty() ? null : skipped.get(stem(unknownName));
     if (parameter != null) {
       throw new RuleViolation(
           ("the JSON has '%s', which only a constructor takes. Add @JsonCreator to the constructor"
@@ -195,6 +198,6 @@ public final class Spellings {
 
   /** Returns whether an object with only other names would leave this class without its data. */
   boolean needsKnownName() {
-    return needsKnownName;
+    return builder.needsKnownName;
   }
 }

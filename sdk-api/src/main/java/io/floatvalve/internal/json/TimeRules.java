@@ -55,4 +55,13 @@ public final class TimeRules {
               + " @JsonFormat(with = WRITE_DATES_WITH_ZONE_ID)");
     }
   }
+
+  /** Jackson applies no {@code @JsonFormat} to the keys of a map. */
+  public static void requireFixedOffsetInKey(ZonedDateTime key) {
+    if (!key.getZone().getRules().isFixedOffset()) {
+      throw new RuleViolation(
+          "the key of the map would lose its region. If the offset is enough, use OffsetDateTime."
+              + " Otherwise, use the text of the time as the key");
+    }
+  }
 }

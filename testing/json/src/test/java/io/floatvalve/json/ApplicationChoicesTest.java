@@ -21,6 +21,7 @@ import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TimeZone;
 import kotlin.Pair;
 import org.junit.jupiter.api.Test;
@@ -99,6 +100,8 @@ final class ApplicationChoicesTest {
   @JsonIgnoreProperties("currency")
   interface WithoutCurrency {}
 
+  record Agenda(Map<ZonedDateTime, String> topics) {}
+
   record Meeting(ZonedDateTime at) {}
 
   record Logged(@JsonFormat(shape = JsonFormat.Shape.STRING) ZonedDateTime at) {}
@@ -161,6 +164,17 @@ final class ApplicationChoicesTest {
         .isEqualTo(new Planned(PARIS));
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void regionInTheKeyOfAMap_needsAChoiceToo(Ours way) throws Exception {
+    Agenda withOffset = new Agenda(Map.of(PARIS.withFixedOffsetZone(), "a"));
+
+    assertThatThrownBy(() -> way.side.text(new Agenda(Map.of(PARIS, "a"))))
+        .hasMessageContainingAll("Agenda.topics", "would lose its region", "OffsetDateTime")
+        .hasMessageNotContaining("2026");
+    assertThat(way.side.value(way.side.text(withOffset), Agenda.class)).isEqualTo(withOffset);
+  }
+
   @Test
   void timeZoneOrZoneIdsOfTheMapper_areAChoice() throws Exception {
     TimeZone utc = TimeZone.getTimeZone("UTC");
@@ -172,6 +186,7 @@ final class ApplicationChoicesTest {
     }
     var ids = JsonMapper.builder().enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID).build();
     assertThat(using(ids).text(new Meeting(PARIS))).contains("[Europe/Paris]");
+    assertThat(using(ids).text(new Agenda(Map.of(PARIS, "a")))).contains("[Europe/Paris]");
   }
 
   @Test

@@ -85,6 +85,19 @@ final class UnusualClassesTest {
     }
   }
 
+  public static final class Member {
+    public String id;
+    private boolean isAdmin;
+
+    public boolean isAdmin() {
+      return isAdmin;
+    }
+  }
+
+  record Team(Member owner, @JsonIgnoreProperties({"admin", "_id"}) List<Member> guests) {}
+
+  record Reading(Number value) {}
+
   record Aliased(@JsonAlias("customerNo") String customerId) {}
 
   public static final class Repository {
@@ -156,6 +169,28 @@ final class UnusualClassesTest {
   void fieldThatIsIgnoredUnderTheNameOfItsGetter_staysUnset(Ours way) throws Exception {
     assertThat(way.side.value("{'id':'a','isAdmin':true,'admin':true}", User.class).isAdmin())
         .isFalse();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void nameThatAFieldIgnoresInItsValue_isNoOtherSpelling(Ours way) throws Exception {
+    String member = "{'_id':'a','admin':true}";
+
+    Team team = way.side.value("{'owner':%s,'guests':[%s]}".formatted(member, member), Team.class);
+
+    assertThat(team.owner().id).isEqualTo("a");
+    assertThat(team.owner().isAdmin()).isTrue();
+    assertThat(team.guests().get(0).id).isNull();
+    assertThat(team.guests().get(0).isAdmin()).isFalse();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void fieldOfTheTypeNumber_keepsItsDigits(Ours way) throws Exception {
+    for (Number each : List.<Number>of(7, 1L << 40, 0.1, new BigDecimal("0.123456789012345678"))) {
+      assertThat(way.side.value(way.side.text(new Reading(each)), Reading.class).value())
+          .isEqualTo(each);
+    }
   }
 
   @ParameterizedTest

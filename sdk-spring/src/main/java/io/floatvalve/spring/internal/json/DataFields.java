@@ -3,6 +3,7 @@ package io.floatvalve.spring.internal.json;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.databind.AnnotationIntrospector;
 import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.BeanProperty;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.PropertyName;
@@ -16,8 +17,10 @@ import com.fasterxml.jackson.databind.util.NameTransformer;
 import io.floatvalve.internal.json.ClassRules;
 import io.floatvalve.internal.json.Getters;
 import io.floatvalve.internal.json.Spellings;
+import java.util.Set;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 
 /** Asks Jackson for the fields in which a class keeps its data. */
 final class DataFields {
@@ -48,6 +51,16 @@ final class DataFields {
         .findIgnoredForDeserialization()
         .forEach(spellings::addIgnored);
     return spellings.build();
+  }
+
+  /** Returns the names that a field tells Jackson to ignore in its value. */
+  static Set<String> ignoredBy(@Nullable BeanProperty field, MapperConfig<?> config) {
+    AnnotatedMember member = field == null ? null : field.getMember();
+    JsonIgnoreProperties.Value ignored =
+        member == null
+            ? null
+            : config.getAnnotationIntrospector().findPropertyIgnoralByName(config, member);
+    return ignored == null ? Set.of() : ignored.findIgnoredForDeserialization();
   }
 
   /** The class may ignore "admin", which Jackson does not connect with the field isAdmin. */

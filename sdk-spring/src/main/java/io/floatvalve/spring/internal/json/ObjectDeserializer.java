@@ -3,14 +3,18 @@ package io.floatvalve.spring.internal.json;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonStreamContext;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.BeanProperty;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.deser.BeanDeserializer;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import io.floatvalve.internal.json.ObjectNames;
 import io.floatvalve.internal.json.Outline;
 import io.floatvalve.internal.json.Spellings;
 import java.io.IOException;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a class through a {@link RenamingParser}, and throws if it knows no name of the payload. A
@@ -47,6 +51,16 @@ final class ObjectDeserializer extends DelegatingDeserializer {
   @Override
   protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> standard) {
     return new ObjectDeserializer(standard, spellings);
+  }
+
+  @Override
+  public JsonDeserializer<?> createContextual(
+      DeserializationContext context, @Nullable BeanProperty field) throws JsonMappingException {
+    JsonDeserializer<?> contextual = super.createContextual(context, field);
+    Set<String> ignored = DataFields.ignoredBy(field, context.getConfig());
+    return ignored.isEmpty()
+        ? contextual
+        : new ObjectDeserializer(contextual.getDelegatee(), spellings.ignoring(ignored));
   }
 
   /** It adds only one frame to the stack, because a tree can have hundreds of levels. */

@@ -12,6 +12,7 @@ import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import com.fasterxml.jackson.databind.ser.ContextualSerializer;
 import com.fasterxml.jackson.databind.ser.std.StdSerializer;
 import com.fasterxml.jackson.datatype.jsr310.ser.ZonedDateTimeSerializer;
+import com.fasterxml.jackson.datatype.jsr310.ser.key.ZonedDateTimeKeySerializer;
 import io.floatvalve.internal.json.TimeRules;
 import java.io.IOException;
 import java.time.ZonedDateTime;
@@ -27,12 +28,27 @@ final class RegionSerializer extends StdSerializer<ZonedDateTime> implements Con
   }
 
   static JsonSerializer<?> wrapIfNeeded(JsonSerializer<?> found, SerializationConfig config) {
-    return found != STANDARD
-            || config.hasExplicitTimeZone()
-            || config.isEnabled(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
-            || config.isEnabled(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
-        ? found
-        : new RegionSerializer();
+    return found != STANDARD || hasChosen(config) ? found : new RegionSerializer();
+  }
+
+  static JsonSerializer<?> wrapKeysIfNeeded(JsonSerializer<?> found, SerializationConfig config) {
+    if (found != ZonedDateTimeKeySerializer.INSTANCE || hasChosen(config)) {
+      return found;
+    }
+    return new JsonSerializer<ZonedDateTime>() {
+      @Override
+      public void serialize(ZonedDateTime key, JsonGenerator json, SerializerProvider context)
+          throws IOException {
+        TimeRules.requireFixedOffsetInKey(key);
+        ZonedDateTimeKeySerializer.INSTANCE.serialize(key, json, context);
+      }
+    };
+  }
+
+  private static boolean hasChosen(SerializationConfig config) {
+    return config.hasExplicitTimeZone()
+        || config.isEnabled(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
+        || config.isEnabled(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.floatvalve.spring.internal.json;
 
 import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializationFeature;
@@ -45,6 +46,14 @@ final class WritingRules extends BeanSerializerModifier {
             && config.isEnabled(SerializationFeature.FAIL_ON_EMPTY_BEANS)
             && DataFields.existIn(bean.getClassInfo(), config)
         ? Refusals.ofWriting(ClassRules.withoutGetters(type))
+        : standard;
+  }
+
+  @Override
+  public JsonSerializer<?> modifyKeySerializer(
+      SerializationConfig config, JavaType type, BeanDescription bean, JsonSerializer<?> standard) {
+    return standard.getClass().getName().endsWith(".jsr310.ser.key.ZonedDateTimeKeySerializer")
+        ? RegionSerializer.wrapKeysIfNeeded(standard, config)
         : standard;
   }
 }
