@@ -69,7 +69,9 @@ final class UnavailablePartitionTest {
       assertThat(stored(node, topic + "-partition-1")).isEqualTo(texts);
       eventually()
           .untilAsserted(() -> assertThat(findings(messaging)).contains("partition-unavailable"));
-      assertThat(messaging.explain()).contains("orders-partition-0");
+      // The publisher learns the name from a message, so the finding can appear without it.
+      eventually()
+          .untilAsserted(() -> assertThat(messaging.explain()).contains("orders-partition-0"));
       assertThat(messaging.health().status()).isEqualTo(Health.Status.DEGRADED);
       boolean held = policy.equals("producer_request_hold");
       if (held) {
