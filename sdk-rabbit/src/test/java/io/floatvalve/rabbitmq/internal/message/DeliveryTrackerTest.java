@@ -13,6 +13,7 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -59,6 +60,19 @@ class DeliveryTrackerTest {
     assertThat(deliveries.all()).extracting(Entry::tag).containsExactly(2L);
     assertThat(collectCommands(true)).isEmpty();
     assertThat(deliveries.outstanding()).isEqualTo(3);
+  }
+
+  @Test
+  void acknowledgementThatWaits_doesNotKeepItsMessage() {
+    List<Entry> entries = deliver(4);
+    deliveries.suspend(consumer);
+
+    Stream.of(0, 3, 1).map(entries::get).forEach(deliveries::ack);
+
+    assertThat(deliveries.all()).filteredOn(entries::contains).containsExactly(entries.get(2));
+    assertThat(deliveries.ack(entries.get(1))).isFalse();
+    deliveries.resume(consumer);
+    assertThat(collectCommands(true)).containsExactly("ack up to 2", "ack 4");
   }
 
   @Test
