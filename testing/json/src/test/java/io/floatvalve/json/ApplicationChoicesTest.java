@@ -11,15 +11,19 @@ import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.deser.BeanDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.floatvalve.Codec;
 import io.floatvalve.MessagingException;
 import io.floatvalve.spring.JsonCodecs;
 import java.time.Clock;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.TimeZone;
@@ -198,6 +202,63 @@ final class ApplicationChoicesTest {
     mapper.addMixIn(Order.class, WithoutCurrency.class);
 
     assertThat(side.text(new Order("1", "EUR"))).isEqualTo("{'id':'1'}");
+  }
+
+  @Test
+  void laterMixInOfJackson2_alsoHidesAFieldInAnEarlierCodec() throws Exception {
+    ObjectMapper mapper = new ObjectMapper();
+    Codec<Order> codec = JsonCodecs.using(mapper).of(Order.class);
+
+    mapper.addMixIn(Order.class, WithoutCurrency.class);
+
+    assertThat(codec.encode(new Order("1", "EUR")).payload()).asString().doesNotContain("EUR");
+  }
+
+  @Test
+  void laterFeatureOfJackson2_appliesToTheNextCodecOfTheSameType() throws Exception {
+    ObjectMapper mapper = new ObjectMapper();
+    Side side = using(mapper);
+    assertThat(side.text(new Date(0))).isEqualTo("0");
+
+    mapper.disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS);
+
+    assertThat(side.text(new Date(0))).startsWith("'1970-01-01");
+  }
+
+  @Test
+  @SuppressWarnings("serial") // the modifier is never serialised
+  void codecsOfJackson2_inspectAClassThatTheyShareOnce() {
+    List<Class<?>> inspected = new ArrayList<>();
+    var counting =
+        new BeanDeserializerModifier() {
+          @Override
+          public JsonDeserializer<?> modifyDeserializer(
+              DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> standard) {
+            inspected.add(bean.getBeanClass());
+            return standard;
+          }
+        };
+    JsonCodecs json =
+        JsonCodecs.using(
+            new ObjectMapper()
+                .registerModule(new SimpleModule().setDeserializerModifier(counting)));
+
+    json.of(Order.class);
+    json.of(Order[].class);
+
+    assertThat(inspected).containsOnlyOnce(Order.class);
+  }
+
+  @Test
+  void neverAsATimestamp_comesBack() throws Exception {
+    Instant never = Instant.ofEpochMilli(Long.MAX_VALUE);
+    for (Object mapper :
+        List.of(
+            JsonMapper.builder().enable(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS).build(),
+            Peers.JACKSON_2.copy().enable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS))) {
+      Side side = using(mapper);
+      assertThat(side.value(side.text(never), Instant.class)).isEqualTo(never);
+    }
   }
 
   @Test

@@ -128,6 +128,17 @@ final class UnusualClassesTest {
 
   record Part(String name) {}
 
+  record Card(boolean saved) {}
+
+  record Payment(@JsonDeserialize(using = ThroughTheMapper.class) Card card) {}
+
+  static final class ThroughTheMapper extends JsonDeserializer<Card> {
+    @Override
+    public Card deserialize(JsonParser json, DeserializationContext unused) throws IOException {
+      return json.getCodec().treeToValue(json.readValueAsTree(), Card.class);
+    }
+  }
+
   record Whole(@JsonDeserialize(using = ThroughATree.class) Part part) {}
 
   static final class ThroughATree extends JsonDeserializer<Part> {
@@ -209,6 +220,11 @@ final class UnusualClassesTest {
         .isEqualTo(new Models.Closed("a"));
     assertThat(side.value("{'part':{'other':1}}", Whole.class))
         .isEqualTo(new Whole(new Part(null)));
+  }
+
+  @Test
+  void deserializerThatCallsJackson2_getsTheApplicationsSettingForPrimitives() throws Exception {
+    assertThat(Ours.BOOT_3.side.value("{'card':{}}", Payment.class).card().saved()).isFalse();
   }
 
   @ParameterizedTest

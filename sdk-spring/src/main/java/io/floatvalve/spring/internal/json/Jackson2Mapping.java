@@ -1,6 +1,7 @@
 package io.floatvalve.spring.internal.json;
 
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
@@ -20,14 +21,13 @@ import io.floatvalve.internal.json.Outline;
 import io.floatvalve.internal.json.RuleViolation;
 import java.io.IOException;
 import java.lang.reflect.Type;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Writes and reads one type with Jackson 2. */
 public final class Jackson2Mapping implements JsonMapping {
-  private final ObjectMapper mapper;
+  private final Mappers mappers;
   private final JavaType type;
   private final ObjectWriter writer;
   private final ObjectReader reader;
@@ -35,31 +35,40 @@ public final class Jackson2Mapping implements JsonMapping {
   /** An {@link ObjectDeserializer} creates a {@link DecimalParser} itself. */
   private final boolean hasOwnParser;
 
-  private Jackson2Mapping(ObjectMapper mapper, JavaType type) {
-    this.mapper = mapper;
+  private Jackson2Mapping(Mappers mappers, JavaType type) {
+    this.mappers = mappers;
     this.type = type;
-    reader = mapper.readerFor(type).withAttribute(ObjectDeserializer.WHOLE_PAYLOAD, true);
+    reader = strict(mappers.reading().readerFor(type));
     hasOwnParser = findDeserializer() instanceof ObjectDeserializer;
     // A generic type needs the declaration for the type information of its content. Other values
     // are written as their own class, so that a subclass keeps its fields.
     writer =
         type.isContainerType() || (type.hasGenericTypes() && type.isFinal())
-            ? mapper.writerFor(type)
-            : mapper.writer();
+            ? mappers.writing().writerFor(type)
+            : mappers.writing().writer();
   }
 
   /** Takes an {@code Object}, so that its caller loads without Jackson 2. */
   public static Function<Type, Codec<?>> codecs(Object objectMapper) {
-    // Each type gets its own copy, because a bean may configure the mapper between two codecs.
-    Map<Type, Codec<?>> codecs = new ConcurrentHashMap<>();
-    return declared ->
-        codecs.computeIfAbsent(
-            declared,
-            unused -> {
-              ObjectMapper copy = new MapperWithRules((ObjectMapper) objectMapper);
-              JavaType type = copy.constructType(declared);
-              return new JsonMessages<>(type.getRawClass(), new Jackson2Mapping(copy, type));
-            });
+    ObjectMapper original = (ObjectMapper) objectMapper;
+    AtomicReference<@Nullable Mappers> latest = new AtomicReference<>();
+    return declared -> {
+      Mappers mappers = Mappers.of(original, latest.get());
+      latest.set(mappers);
+      JavaType type = original.constructType(declared);
+      return new JsonMessages<>(type.getRawClass(), new Jackson2Mapping(mappers, type));
+    };
+  }
+
+  /** The mapper lacks these settings, because the application's deserializers may call it. */
+  private static ObjectReader strict(ObjectReader reader) {
+    ObjectReader strict =
+        reader
+            .with(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+            .withAttribute(ObjectDeserializer.WHOLE_PAYLOAD, true);
+    return reader.getConfig().hasExplicitTimeZone()
+        ? strict
+        : strict.without(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
   }
 
   @Override
@@ -72,7 +81,7 @@ public final class Jackson2Mapping implements JsonMapping {
   }
 
   private @Nullable JsonDeserializer<?> findDeserializer() {
-    var context = (DefaultDeserializationContext) mapper.getDeserializationContext();
+    var context = (DefaultDeserializationContext) mappers.reading().getDeserializationContext();
     try {
       return context.createDummyInstance(reader.getConfig()).findRootValueDeserializer(type);
     } catch (JsonMappingException e) {
@@ -83,7 +92,7 @@ public final class Jackson2Mapping implements JsonMapping {
   @Override
   public JsonMapping forSubclass(Class<?> subclass) {
     return new Jackson2Mapping(
-        mapper, mapper.getTypeFactory().constructSpecializedType(type, subclass));
+        mappers, reader.getTypeFactory().constructSpecializedType(type, subclass));
   }
 
   @Override
@@ -123,7 +132,8 @@ public final class Jackson2Mapping implements JsonMapping {
     JsonError error =
         new JsonError(
             type.getRawClass(),
-            owner -> DataFields.namesOf(mapper.constructType(owner), reader.getConfig()));
+            owner ->
+                DataFields.namesOf(reader.getConfig().constructType(owner), reader.getConfig()));
     if (thrown instanceof JsonMappingException e) {
       e.getPath().forEach(at -> error.enter(at.getFrom(), at.getFieldName(), at.getIndex()));
     }

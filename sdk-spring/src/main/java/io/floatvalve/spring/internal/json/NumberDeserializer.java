@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.BeanProperty;
 import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.deser.CreatorProperty;
@@ -63,7 +64,7 @@ final class NumberDeserializer extends DelegatingDeserializer {
   @Override
   public @Nullable Object getAbsentValue(DeserializationContext context)
       throws JsonMappingException {
-    if (required) {
+    if (required && context.isEnabled(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)) {
       // Here, Jackson adds the name of the field only to an exception of its own.
       throw JsonMappingException.from(context, "missing", NumberRules.missingPrimitive());
     }

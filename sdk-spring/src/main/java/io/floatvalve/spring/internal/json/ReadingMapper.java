@@ -2,8 +2,6 @@ package io.floatvalve.spring.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.databind.AbstractTypeResolver;
-import com.fasterxml.jackson.databind.AnnotationIntrospector;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.DeserializerFactoryConfig;
@@ -19,27 +17,25 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
-/** A copy of the application's mapper. Its method {@code copy} would throw for most subclasses. */
+/**
+ * A copy of the application's mapper, with the rules for reading. The method {@code copy} would
+ * throw for most subclasses.
+ */
 @SuppressWarnings("serial") // the mapper is never serialised
-final class MapperWithRules extends ObjectMapper {
-  MapperWithRules(ObjectMapper original) {
+final class ReadingMapper extends ObjectMapper {
+  ReadingMapper(ObjectMapper original) {
     super(original);
-    enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
-    if (!_deserializationConfig.hasExplicitTimeZone()) {
-      disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
-    }
+    // The copied configuration would miss the mix-ins that the original gets later.
+    _deserializationConfig =
+        original
+            .getDeserializationConfig()
+            .withAppendedAnnotationIntrospector(new MemberRules(true));
     if (!isEnabled(MapperFeature.ACCEPT_CASE_INSENSITIVE_PROPERTIES)) {
       _deserializationConfig =
           _deserializationConfig
               .with(MapperFeature.ACCEPT_CASE_INSENSITIVE_PROPERTIES)
               .withAppendedAnnotationIntrospector(new ExactCase());
     }
-    setAnnotationIntrospectors(
-        AnnotationIntrospector.pair(
-            _serializationConfig.getAnnotationIntrospector(), new MemberRules(false)),
-        AnnotationIntrospector.pair(
-            _deserializationConfig.getAnnotationIntrospector(), new MemberRules(true)));
-    _serializerFactory = _serializerFactory.withSerializerModifier(new WritingRules());
     var factory = (BeanDeserializerFactory) _deserializationContext.getFactory();
     _deserializationContext =
         _deserializationContext.with(factory.withConfig(withRules(factory.getFactoryConfig())));
