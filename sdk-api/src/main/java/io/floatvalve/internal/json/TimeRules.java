@@ -14,7 +14,7 @@ public final class TimeRules {
 
   private static final long MAX_SECONDS = Instant.parse("+10000-01-02T00:00:00Z").getEpochSecond();
 
-  /** Applications use this time for "never", or a later one such as {@link Instant#MAX}. */
+  /** Applications use about this time for "never", or a later one such as {@link Instant#MAX}. */
   private static final long NEVER_SECONDS = Instant.ofEpochMilli(Long.MAX_VALUE).getEpochSecond();
 
   private TimeRules() {}
@@ -31,7 +31,7 @@ public final class TimeRules {
   public static Temporal inLikelyUnit(Temporal time) {
     Instant instant = Instant.from(time);
     long seconds = Math.abs(instant.getEpochSecond());
-    if (seconds <= MAX_SECONDS || seconds >= NEVER_SECONDS) {
+    if (seconds <= MAX_SECONDS || seconds >= NEVER_SECONDS - MAX_SECONDS) {
       return time;
     }
     if (seconds / 1000 > MAX_SECONDS) {

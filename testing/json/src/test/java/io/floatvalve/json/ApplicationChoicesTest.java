@@ -7,21 +7,26 @@ import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.BeanDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.floatvalve.Codec;
 import io.floatvalve.MessagingException;
 import io.floatvalve.spring.JsonCodecs;
+import java.io.IOException;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
@@ -215,6 +220,45 @@ final class ApplicationChoicesTest {
   }
 
   @Test
+  void laterSerializerOfJackson2ForNull_appliesToAnEarlierCodec() throws Exception {
+    ObjectMapper mapper = new ObjectMapper();
+    Codec<Order> codec = JsonCodecs.using(mapper).of(Order.class);
+
+    mapper
+        .getSerializerProvider()
+        .setNullValueSerializer(
+            new JsonSerializer<>() {
+              @Override
+              public void serialize(Object none, JsonGenerator json, SerializerProvider unused)
+                  throws IOException {
+                json.writeString("none");
+              }
+            });
+
+    assertThat(codec.encode(new Order("1", null)).payload()).asString().contains("none");
+  }
+
+  @Test
+  void valueThatASerializerPassesToJackson2_followsTheRules() {
+    var wrapping =
+        new JsonSerializer<Agenda>() {
+          @Override
+          public void serialize(Agenda agenda, JsonGenerator json, SerializerProvider unused)
+              throws IOException {
+            json.writeObject(agenda.topics());
+          }
+        };
+    Side side =
+        using(
+            Peers.JACKSON_2
+                .copy()
+                .registerModule(new SimpleModule().addSerializer(Agenda.class, wrapping)));
+
+    assertThatThrownBy(() -> side.text(new Agenda(Map.of(PARIS, "a"))))
+        .hasMessageContaining("would lose its region");
+  }
+
+  @Test
   void laterFeatureOfJackson2_appliesToTheNextCodecOfTheSameType() throws Exception {
     ObjectMapper mapper = new ObjectMapper();
     Side side = using(mapper);
@@ -251,7 +295,7 @@ final class ApplicationChoicesTest {
 
   @Test
   void neverAsATimestamp_comesBack() throws Exception {
-    Instant never = Instant.ofEpochMilli(Long.MAX_VALUE);
+    Instant never = Instant.ofEpochMilli(Long.MAX_VALUE).truncatedTo(ChronoUnit.DAYS);
     for (Object mapper :
         List.of(
             JsonMapper.builder().enable(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS).build(),

@@ -1,6 +1,8 @@
 package io.floatvalve.spring.internal.json;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
@@ -97,11 +99,13 @@ public final class Jackson2Mapping implements JsonMapping {
 
   @Override
   public byte[] write(Object value) {
-    try {
-      return writer.writeValueAsBytes(value);
+    ByteArrayBuilder bytes = new ByteArrayBuilder();
+    try (JsonGenerator json = mappers.createGenerator(writer, bytes)) {
+      writer.writeValue(json, value);
     } catch (IOException | RuleViolation e) {
       throw pathOf(e).insteadOfWriting(e);
     }
+    return bytes.toByteArray();
   }
 
   @Override

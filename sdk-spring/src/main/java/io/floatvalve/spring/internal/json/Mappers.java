@@ -1,7 +1,12 @@
 package io.floatvalve.spring.internal.json;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.ser.DefaultSerializerProvider;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -9,23 +14,26 @@ import org.jspecify.annotations.Nullable;
  * The mappers of a codec, which add Floatvalve's rules to that of the application.
  *
  * <p>A mapper of Jackson 2 can change, and a bean may configure it after a codec has been created.
- * So these behave like its own readers and writers: they keep its settings of that moment, and
- * share its mix-ins and subtypes.
+ * So a later codec then gets new mappers. And an earlier one writes like an {@code ObjectWriter} of
+ * the original, which shares its mix-ins, subtypes and serializers for null.
  *
- * @param settings the parts of the original that Jackson replaces when it is configured
+ * @param settings the parts of the original that change when it is configured
  */
-record Mappers(List<Object> settings, ObjectMapper writing, ObjectMapper reading) {
+record Mappers(
+    ObjectMapper original, List<Object> settings, ObjectMapper writing, ObjectMapper reading) {
   /** Returns the earlier mappers if they still fit, because new ones inspect all classes again. */
   static Mappers of(ObjectMapper original, @Nullable Mappers earlier) {
     List<Object> settings =
         List.of(
             original.getSerializationConfig(),
             original.getSerializerFactory(),
+            original.getSerializerProvider(),
+            original.mixInCount(),
             original.getDeserializationConfig(),
             original.getDeserializationContext());
     return earlier != null && earlier.settings.equals(settings)
         ? earlier
-        : new Mappers(settings, writing(original), new ReadingMapper(original));
+        : new Mappers(original, settings, writing(original), new ReadingMapper(original));
   }
 
   private static ObjectMapper writing(ObjectMapper original) {
@@ -37,5 +45,21 @@ record Mappers(List<Object> settings, ObjectMapper writing, ObjectMapper reading
                 .withAppendedAnnotationIntrospector(new MemberRules(false)))
         .setSerializerFactory(
             original.getSerializerFactory().withSerializerModifier(new WritingRules()));
+  }
+
+  /** Returns a generator whose mapper has the rules, because a serializer may pass it a value. */
+  JsonGenerator createGenerator(ObjectWriter writer, OutputStream out) throws IOException {
+    shareSerializersForNull(original.getSerializerProvider(), writing.getSerializerProvider());
+    return writer.createGenerator(out).setCodec(writing);
+  }
+
+  /** The provider itself cannot be shared, because it caches the serializers. */
+  private static void shareSerializersForNull(SerializerProvider from, SerializerProvider to) {
+    if (to.getDefaultNullValueSerializer() != from.getDefaultNullValueSerializer()) {
+      to.setNullValueSerializer(from.getDefaultNullValueSerializer());
+    }
+    if (to.getDefaultNullKeySerializer() != from.getDefaultNullKeySerializer()) {
+      to.setNullKeySerializer(from.getDefaultNullKeySerializer());
+    }
   }
 }

@@ -25,11 +25,8 @@ import org.jspecify.annotations.Nullable;
 final class ReadingMapper extends ObjectMapper {
   ReadingMapper(ObjectMapper original) {
     super(original);
-    // The copied configuration would miss the mix-ins that the original gets later.
     _deserializationConfig =
-        original
-            .getDeserializationConfig()
-            .withAppendedAnnotationIntrospector(new MemberRules(true));
+        _deserializationConfig.withAppendedAnnotationIntrospector(new MemberRules(true));
     if (!isEnabled(MapperFeature.ACCEPT_CASE_INSENSITIVE_PROPERTIES)) {
       _deserializationConfig =
           _deserializationConfig
