@@ -262,11 +262,12 @@ final class ApplicationChoicesTest {
   void laterFeatureOfJackson2_appliesToTheNextCodecOfTheSameType() throws Exception {
     ObjectMapper mapper = new ObjectMapper();
     Side side = using(mapper);
-    assertThat(side.text(new Date(0))).isEqualTo("0");
+    Date epoch = Date.from(Instant.EPOCH);
+    assertThat(side.text(epoch)).isEqualTo("0");
 
     mapper.disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS);
 
-    assertThat(side.text(new Date(0))).startsWith("'1970-01-01");
+    assertThat(side.text(epoch)).startsWith("'1970-01-01");
   }
 
   @Test
