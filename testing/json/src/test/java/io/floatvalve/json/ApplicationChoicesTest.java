@@ -239,23 +239,22 @@ final class ApplicationChoicesTest {
   }
 
   @Test
-  void valueThatASerializerPassesToJackson2_followsTheRules() {
-    var wrapping =
+  void serializerOfJackson2_findsTheApplicationsMapperInTheGenerator() throws Exception {
+    var asText =
         new JsonSerializer<Agenda>() {
           @Override
           public void serialize(Agenda agenda, JsonGenerator json, SerializerProvider unused)
               throws IOException {
-            json.writeObject(agenda.topics());
+            ObjectMapper copy = ((ObjectMapper) json.getCodec()).copy();
+            json.writeString(copy.writeValueAsString(new Order("1", "EUR")));
           }
         };
-    Side side =
-        using(
-            Peers.JACKSON_2
-                .copy()
-                .registerModule(new SimpleModule().addSerializer(Agenda.class, wrapping)));
+    ObjectMapper mapper =
+        new ObjectMapper()
+            .addMixIn(Order.class, WithoutCurrency.class)
+            .registerModule(new SimpleModule().addSerializer(Agenda.class, asText));
 
-    assertThatThrownBy(() -> side.text(new Agenda(Map.of(PARIS, "a"))))
-        .hasMessageContaining("would lose its region");
+    assertThat(using(mapper).text(new Agenda(Map.of()))).contains("id").doesNotContain("EUR");
   }
 
   @Test

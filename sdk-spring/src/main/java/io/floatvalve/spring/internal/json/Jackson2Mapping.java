@@ -1,8 +1,6 @@
 package io.floatvalve.spring.internal.json;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
@@ -99,13 +97,12 @@ public final class Jackson2Mapping implements JsonMapping {
 
   @Override
   public byte[] write(Object value) {
-    ByteArrayBuilder bytes = new ByteArrayBuilder();
-    try (JsonGenerator json = mappers.createGenerator(writer, bytes)) {
-      writer.writeValue(json, value);
+    mappers.shareSerializersForNull();
+    try {
+      return writer.writeValueAsBytes(value);
     } catch (IOException | RuleViolation e) {
       throw pathOf(e).insteadOfWriting(e);
     }
-    return bytes.toByteArray();
   }
 
   @Override

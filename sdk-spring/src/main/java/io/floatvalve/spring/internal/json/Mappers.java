@@ -1,12 +1,8 @@
 package io.floatvalve.spring.internal.json;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.ser.DefaultSerializerProvider;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +32,10 @@ record Mappers(
         : new Mappers(original, settings, writing(original), new ReadingMapper(original));
   }
 
+  /**
+   * Shares the original's factory, so that the application's serializers find their own mapper in
+   * the generator. They may read with it or copy it, and this one lacks the settings for that.
+   */
   private static ObjectMapper writing(ObjectMapper original) {
     var serializers = (DefaultSerializerProvider) original.getSerializerProvider();
     return new ObjectMapper(original.getFactory(), serializers.copy(), null)
@@ -47,14 +47,10 @@ record Mappers(
             original.getSerializerFactory().withSerializerModifier(new WritingRules()));
   }
 
-  /** Returns a generator whose mapper has the rules, because a serializer may pass it a value. */
-  JsonGenerator createGenerator(ObjectWriter writer, OutputStream out) throws IOException {
-    shareSerializersForNull(original.getSerializerProvider(), writing.getSerializerProvider());
-    return writer.createGenerator(out).setCodec(writing);
-  }
-
   /** The provider itself cannot be shared, because it caches the serializers. */
-  private static void shareSerializersForNull(SerializerProvider from, SerializerProvider to) {
+  void shareSerializersForNull() {
+    SerializerProvider from = original.getSerializerProvider();
+    SerializerProvider to = writing.getSerializerProvider();
     if (to.getDefaultNullValueSerializer() != from.getDefaultNullValueSerializer()) {
       to.setNullValueSerializer(from.getDefaultNullValueSerializer());
     }
