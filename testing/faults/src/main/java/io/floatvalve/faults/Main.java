@@ -41,6 +41,25 @@ import picocli.CommandLine.Option;
     name = "testing/faults/run",
     description =
         "Starts a broker, runs a scenario on it, and checks what becomes of each message.",
+    footer = {
+      "",
+      "Typical runs:",
+      "  faults --messages 100000 [--nodes 3] [--process]",
+      "  setups --episodes 100",
+      "  setups --only 7 --repeat 10       repeats an episode that has failed",
+      "  deployments --episodes 60",
+      "  growing_prefetch --episodes 10",
+      "  node_crashes --episodes 10",
+      "  paused_instance --episodes 24 --parallel 6",
+      "  paused_batches --episodes 6",
+      "  partial --episodes 50             a network partition needs root and nftables",
+      "  idle --seconds 300",
+      "  small_heap                        needs Linux and taskset",
+      "  steady --minutes 70",
+      "  latency --rate 5000               tries the command floatvalve latency",
+      "",
+      "To test a release instead of this build, set JARS to the folder with its jars."
+    },
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     subcommands = LatencyCommand.class)

@@ -21,7 +21,7 @@ public final class ProducerLimits {
   @SuppressWarnings("deprecation") // the client still sets the limit across partitions by itself
   public static ProducerBuilder<byte[]> removeFrom(ProducerBuilder<byte[]> builder) {
     return builder
-        .blockIfQueueFull(false)
+        .blockIfQueueFull(false) // blocking can deadlock the client's I/O thread
         .maxPendingMessages(0) // first, because the next value must not be lower
         .maxPendingMessagesAcrossPartitions(0)
         .sendTimeout(0, TimeUnit.MILLISECONDS);

@@ -16,7 +16,9 @@ import org.apache.pulsar.client.api.PulsarClientException;
  *
  * <p>It first asks about the namespace, for two reasons. The answer about a missing topic does not
  * say whether its namespace is missing too. And while Pulsar's proxy is still connecting to a
- * broker, it forgets that a lookup must not create its topic, so that every topic seems to exist.
+ * broker, it forgets that a lookup must not create its topic, so that every topic seems to exist
+ * ({@code LookupProxyHandler} in 4.2.4). Asking first prevents that only if both requests take the
+ * same connection.
  *
  * <p>The broker checks the namespace only in a lookup that may create its topic. So the first
  * request is about a partition of a system topic: a namespace cannot forbid the creation of system

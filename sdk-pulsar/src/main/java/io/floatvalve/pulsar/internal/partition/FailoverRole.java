@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Prefetched messages become invalid in two cases. When the broker reports the consumer as
  * inactive, it sends the unacknowledged messages to another consumer, but Pulsar's client keeps
  * them in the receive queue. And messages that arrive before the broker reports the consumer as
- * active can be newer than those that its predecessor has left.
+ * active can be newer than those that its predecessor has left: the broker rewinds only after 1 s,
+ * and meanwhile a finished write or a dispatch quota can start a read ({@code
+ * PersistentDispatcherSingleActiveConsumer}). This class misses a read that begins in the last
+ * moment.
  *
  * <p>So each message belongs to a numbered generation, which ends in both cases. Messages of an
  * ended generation are not handled, and the receive queue is cleared. For example, the active

@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
  * A receive queue that keeps its first size, so the prefetch does not adapt. It uses only the
  * public API of Pulsar's client, and is the fallback for a version of the client that lacks the
  * internal methods which {@link ResizableReceiveQueue} needs. It can neither see unsent permits nor
- * replace lost ones, and it requests a redelivery with negative acknowledgements.
+ * replace lost ones, and it requests a redelivery with negative acknowledgements, which take at
+ * least 100 ms.
  */
 public record FixedReceiveQueue(
     Consumer<byte[]> consumer,

@@ -9,7 +9,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks names, values and sizes against the limits of AMQP 0-9-1.
+ * Checks names, values and sizes against the limits of AMQP 0-9-1. Before 5.38, the client throws
+ * for them only after it has used a sequence number, so later confirms would be off by one.
  *
  * <p>It also rejects what the broker would answer by closing the connection ({@code NaN} in a
  * header, 541) or the channel (406): a header {@code CC} that is not a list, and {@code

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * consumer timeout threatens. Before 4.3, that counts as a delivery, so it happens only once: from
  * then on the pass does not read ahead. Neither does it behind a message that has a delivery count,
  * because the next ones may be at the limit of a policy that it cannot see.
+ *
+ * <p>A quorum queue writes each {@code basic.get} to its log, which a batch avoids. Its message
+ * never precedes others in a batch, because a lost channel would requeue it last.
  */
 final class QueuePass {
   private final AmqpConnection connection;

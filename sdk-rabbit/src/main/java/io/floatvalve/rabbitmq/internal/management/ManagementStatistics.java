@@ -18,7 +18,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Reads statistics of queues, and alarms, from RabbitMQ's management API. */
+/**
+ * Reads statistics of queues, and alarms, from RabbitMQ's management API. RabbitMQ 4 shows no
+ * consumers or unacknowledged messages if {@code management_metrics_collection} is not permitted.
+ */
 final class ManagementStatistics implements BrokerStatisticsReader {
   /** With 2 s, an answer outlasts three turns of the polling, so one failure leaves no gap. */
   private static final int MAX_AGE_IN_INTERVALS = 8;

@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Notifies the publisher engine of the events on one channel: confirms, returned messages, and the
- * loss of the channel.
+ * loss of the channel. A return precedes its confirm and has no delivery tag, so a header
+ * identifies its message.
  *
  * <p>RabbitMQ's client calls these methods on the reader thread of the connection. Only {@link
  * #blocked} can also run on the thread that opens the channel. After the loss of the channel or a

@@ -31,7 +31,8 @@ public final class CompareCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "ROW",
       description =
-          "Runs only the rows whose names contain this text, or the drawn row with this name.")
+          "Runs only the rows whose names contain this text, or the drawn row with this name,"
+              + " such as rabbit/delivery-limit/by-key/large/far/heap-256mb/kills.")
   private List<String> names = new ArrayList<>();
 
   @Option(

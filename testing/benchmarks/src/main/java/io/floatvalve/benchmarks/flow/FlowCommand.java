@@ -21,7 +21,10 @@ import picocli.CommandLine.Parameters;
 /** The command that selects cases and measures them. */
 @Command(
     name = "flow",
-    description = "Compares the default consumer with fixed prefetch values on uneven work.",
+    description = {
+      "Compares the default consumer with fixed prefetch values on uneven work.",
+      "Fails if a message was never handled, or was handled out of order."
+    },
     mixinStandardHelpOptions = true)
 public final class FlowCommand implements Callable<Integer> {
   private static final int MAX_PARALLEL = 16;
@@ -50,7 +53,8 @@ public final class FlowCommand implements Callable<Integer> {
       arity = "0..1",
       fallbackValue = "4",
       description =
-          "Runs N cases (${FALLBACK-VALUE} if omitted) and their variants at the same time. Less exact.")
+          "Runs N cases (${FALLBACK-VALUE} if omitted) and their variants at the same time."
+              + " They disturb each other, so run a case alone before you rely on its figure.")
   private int parallel;
 
   @Option(

@@ -22,7 +22,11 @@ import picocli.CommandLine.Parameters;
 /** Records the selected scenarios side by side, each in a folder of its own. */
 @Command(
     name = "incidents",
-    description = "Records the latency logs of a service with known incidents.",
+    description = {
+      "Records the latency logs of a service with known incidents.",
+      "Use an idle machine, or the logs also show the trouble that other programs cause. Without a"
+          + " slow network, orders.publish.p99 in truth.properties should be below half a second."
+    },
     mixinStandardHelpOptions = true)
 public final class IncidentsCommand implements Callable<Integer> {
   /** With 17 runs on two cores, Pulsar is so slow that no run is healthy. */
