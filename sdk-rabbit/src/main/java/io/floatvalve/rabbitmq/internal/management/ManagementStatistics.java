@@ -19,8 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads statistics of queues, and alarms, from RabbitMQ's management API. RabbitMQ 4 shows no
- * consumers or unacknowledged messages if {@code management_metrics_collection} is not permitted.
+ * Reads statistics of queues, and alarms, from RabbitMQ's management API. RabbitMQ 4 shows no other
+ * consumers or unacknowledged messages if the deprecated feature {@code
+ * management_metrics_collection} is not permitted.
  */
 final class ManagementStatistics implements BrokerStatisticsReader {
   /** With 2 s, an answer outlasts three turns of the polling, so one failure leaves no gap. */
