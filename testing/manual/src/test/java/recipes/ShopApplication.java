@@ -10,7 +10,7 @@ import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Runs the commands of {@link OutboxTest}, from the standard input. */
-// The recipe must work without spring-rabbit, which is on the class path for the comparisons.
+// The recipe must work without spring-rabbit, which is on the class path for other tests.
 @SpringBootApplication(exclude = RabbitAutoConfiguration.class)
 class ShopApplication {
   public static void main(String[] arguments) {

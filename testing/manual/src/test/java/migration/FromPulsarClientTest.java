@@ -1,4 +1,4 @@
-package comparisons;
+package migration;
 
 import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;

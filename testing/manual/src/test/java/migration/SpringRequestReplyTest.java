@@ -1,4 +1,4 @@
-package comparisons;
+package migration;
 
 import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -28,6 +28,10 @@ import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.amqp.support.converter.JacksonJsonMessageConverter;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.ParameterizedTypeReference;
 
@@ -43,12 +47,22 @@ final class SpringRequestReplyTest {
   private final RabbitMessaging messaging;
   private final List<Integer> handled = new CopyOnWriteArrayList<>();
 
+  record Order(int id, String customer) {}
+
+  record Invoice(int order, long cents) {}
+
   @Configuration(proxyBeanMethods = false)
+  @EnableAutoConfiguration(excludeName = "io.floatvalve.spring.FloatvalveAutoConfiguration")
   static class Quotes {
     private final Consumer<Order> bill;
 
     Quotes(Consumer<Order> bill) {
       this.bill = bill;
+    }
+
+    @Bean
+    static JacksonJsonMessageConverter json() {
+      return new JacksonJsonMessageConverter();
     }
 
     @RabbitListener(queues = QUEUE)
@@ -88,15 +102,23 @@ final class SpringRequestReplyTest {
     }
   }
 
+  private ConfigurableApplicationContext startQuotes() {
+    Consumer<Order> bill = this::handle;
+    return new SpringApplicationBuilder(Quotes.class)
+        .initializers(context -> context.getBeanFactory().registerSingleton("bill", bill))
+        .run(
+            "--spring.rabbitmq.addresses=" + node.uri(),
+            "--spring.config.name=quotes", // application.properties belongs to the outbox
+            "--spring.main.banner-mode=off");
+  }
+
   private void awaitReconnect() {
     eventually().until(() -> Readings.count(messaging, "publisher.reconnects") > 0);
   }
 
   @Test
   void springListener_answersBeforeAndAfterALostConnection() {
-    var spring =
-        new SpringRabbitTasks(
-            node.uri(), 5, this::handle, SpringRabbitTasks.Json.class, Quotes.class);
+    var spring = startQuotes();
     try (var quotes =
         messaging
             .requester(QUEUE, JsonCodec.of(Order.class), JsonCodec.of(Invoice.class))

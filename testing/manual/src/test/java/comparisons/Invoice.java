@@ -1,3 +1,0 @@
-package comparisons;
-
-record Invoice(int order, long cents) {}

@@ -1,3 +1,0 @@
-package comparisons;
-
-record Order(int id, String customer) {}
