@@ -28,8 +28,8 @@ public record Health(Status status, List<Finding> findings) {
   /**
    * A problem and how to solve it.
    *
-   * @param code the kind of problem, such as {@code not-connected}. It never changes, so alerts can
-   *     use it
+   * @param code the kind of problem, such as {@code not-connected}. Alerts can use it, because an
+   *     upgrade keeps it unless the changelog says otherwise
    * @param source the publisher, consumer or other object that has the problem
    * @param problem what is wrong, with the measurements that show it
    * @param advice what to do about it

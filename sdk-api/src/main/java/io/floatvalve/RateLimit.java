@@ -23,7 +23,8 @@ public interface RateLimit {
    *
    * <p>With fewer than 4 messages a minute, a publisher needs a {@link PublisherBuilder#timeout},
    * which says how long a message may wait. With fewer than 20 an hour, a consumer needs a {@link
-   * ConsumerBuilder#prefetch}, usually of 1. Without these, they throw when they are opened.
+   * ConsumerBuilder#prefetch}, usually of 1. Without these, they throw when they are opened. If
+   * several share the limit, the share of each counts.
    *
    * @param count from 1 to 1,000,000,000
    * @param per from 1 second to 24 hours

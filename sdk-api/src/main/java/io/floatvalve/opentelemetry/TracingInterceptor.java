@@ -35,6 +35,12 @@ import org.jspecify.annotations.Nullable;
  * is the current span while the handler runs, and the baggage of the message is the current
  * baggage. The propagator determines the names of the headers, such as {@code traceparent}. If a
  * message already has these headers, they are not changed.
+ *
+ * <p>Besides the operation, the destination and the message ID, a span has {@code
+ * messaging.system}, and {@code server.address} and {@code server.port} of the first configured
+ * address, which in a cluster may not be the node in use. On RabbitMQ, it has {@code
+ * messaging.rabbitmq.destination.routing_key}, unless that is empty. A consumer on Pulsar adds
+ * {@code messaging.destination.subscription.name}.
  */
 public final class TracingInterceptor implements Interceptor {
   private static final TextMapGetter<Map<String, Object>> HEADERS =

@@ -14,7 +14,7 @@ public interface FloatvalveListeners {
 
   /**
    * Starts the listeners with this name, unless they run. Throws if the broker rejects the
-   * consumer.
+   * consumer, or while another method reads the same queue or subscription.
    */
   void start(String name);
 

@@ -16,7 +16,7 @@ final class ListenerRules {
   static final List<KnownDifference> ALL =
       List.of(
           new KnownDifference(
-              "It is anonymous, exclusive or auto-delete.",
+              "its queue is anonymous, exclusive or auto-delete",
               row -> row.has(AUTO_DELETE),
               "runs on Floatvalve: false instead of true"),
           new KnownDifference(

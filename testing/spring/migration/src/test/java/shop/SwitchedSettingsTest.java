@@ -88,7 +88,7 @@ final class SwitchedSettingsTest extends SwitchFixture {
       maxConcurrentConsumers messagePropertiesConverter queueNames queues shutdownTimeout taskExecutor
       """;
 
-  /** The guide names them among the differences. */
+  /** The Javadoc of the factory names them among the differences. */
   private static final String DIFFERENT =
       """
       consecutiveActiveTrigger consecutiveIdleTrigger consumerStartTimeout forceStop immediateScaleDown
@@ -113,7 +113,8 @@ final class SwitchedSettingsTest extends SwitchFixture {
                 .filter(name -> name.startsWith("set") && !name.startsWith("setup"))
                 .map(name -> StringUtils.uncapitalize(name.substring(3))))
         .isSubsetOf(known);
-    assertThat(Files.readString(Path.of("../../../../docs/from-spring-rabbit.md")))
+    Path starter = Path.of("../../../../sdk-spring/src/main/java/io/floatvalve/spring");
+    assertThat(Files.readString(starter.resolve("FloatvalveListenerContainerFactory.java")))
         .contains(STAYING.keySet())
         .contains(DIFFERENT.split("\\s+"));
   }

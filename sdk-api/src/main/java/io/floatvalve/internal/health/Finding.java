@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 /**
  * A problem of a publisher or consumer. Its texts contain no payloads, keys or secrets.
  *
- * @param code the name that alerts use, such as {@code handler-slow}; it never changes
+ * @param code the name that alerts use, such as {@code handler-slow}
  * @param what the problem with its most important numbers
  * @param evidence further measurements; at least one line. An indented line continues the one
  *     before it
