@@ -9,7 +9,7 @@ import io.floatvalve.pulsar.internal.client.KeyCheck;
 import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.message.FailureProperties;
 import io.floatvalve.pulsar.internal.retry.CannotRepublishException;
-import io.floatvalve.pulsar.internal.retry.Republisher;
+import io.floatvalve.pulsar.internal.retry.RepublishProducers;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
@@ -89,7 +89,8 @@ final class ReplayProducers {
   }
 
   private ProducerBuilder<byte[]> builder(Target target, @Nullable SchemaInfo schema) {
-    ProducerBuilder<byte[]> builder = Republisher.newProducer(client, schema).enableChunking(true);
+    ProducerBuilder<byte[]> builder =
+        RepublishProducers.newProducer(client, schema).enableChunking(true);
     if (keyReader != null && !target.keys().isEmpty()) {
       builder.cryptoKeyReader(keyReader);
       target.keys().forEach(builder::addEncryptionKey);
