@@ -37,11 +37,6 @@ public final class RecordingListener implements PublishLink.Listener {
   }
 
   @Override
-  public void unknownMessageReturned(String detail) {
-    events.add("unknown message returned: " + detail);
-  }
-
-  @Override
   public void blocked(String reason) {
     events.add("blocked " + reason);
   }

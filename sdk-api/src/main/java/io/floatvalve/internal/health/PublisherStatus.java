@@ -87,20 +87,9 @@ public record PublisherStatus(
   public record Outcomes(Map<Kind, Long> byKind, Map<Reason, Long> byReason, long resent) {}
 
   /**
-   * The confirms, nacks and returns that changed no outcome.
-   *
-   * @param lateConfirms confirms that arrived after the publish timeout
-   * @param lateNacks nacks that arrived after the publish timeout
-   * @param ofOldChannels confirms, nacks and returns on channels that had been replaced
-   * @param unknownConfirms confirms and nacks whose sequence number matched no message
-   * @param unknownReturns returns that matched no message
+   * The confirms and nacks that changed no outcome, because they arrived after the publish timeout.
    */
-  public record Ignored(
-      long lateConfirms,
-      long lateNacks,
-      long ofOldChannels,
-      long unknownConfirms,
-      long unknownReturns) {}
+  public record Ignored(long lateConfirms, long lateNacks) {}
 
   public long count(Kind kind) {
     return outcomes.byKind.getOrDefault(kind, 0L);

@@ -43,7 +43,7 @@ final class ChannelListener implements PublishLink.Listener {
     long now = System.nanoTime();
     lock.lock();
     try {
-      if (isCurrent(1)) {
+      if (isCurrent()) {
         monitor.brokerAnswered(channel, nack == null, now);
         tracker.confirmedOrNacked(sequence, upTo, receipt, nack, now);
       }
@@ -57,7 +57,7 @@ final class ChannelListener implements PublishLink.Listener {
     long now = System.nanoTime();
     lock.lock();
     try {
-      if (isCurrent(count)) {
+      if (isCurrent()) {
         monitor.brokerAnswered(channel, true, now);
         tracker.confirmed(sequences, receipts, count, now);
       }
@@ -77,16 +77,6 @@ final class ChannelListener implements PublishLink.Listener {
   }
 
   @Override
-  public void unknownMessageReturned(String detail) {
-    lock.lock();
-    try {
-      channels.ignored().unknownReturns++;
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  @Override
   public void notSent(long sequence, PublishLink.Unsent why, String detail) {
     runIfCurrent(() -> tracker.notSent(sequence, why, detail));
   }
@@ -100,7 +90,7 @@ final class ChannelListener implements PublishLink.Listener {
   private void runIfCurrent(Runnable action) {
     lock.lock();
     try {
-      if (isCurrent(1)) {
+      if (isCurrent()) {
         action.run();
       }
     } finally {
@@ -108,18 +98,9 @@ final class ChannelListener implements PublishLink.Listener {
     }
   }
 
-  /**
-   * Returns whether the publisher still uses this channel. If not, counts what has arrived as
-   * ignored.
-   *
-   * @param count how many confirms, nacks or returns have arrived
-   */
-  private boolean isCurrent(int count) {
-    if (channels.current() != channel) {
-      channels.ignored().ofOldChannels += count;
-      return false;
-    }
-    return true;
+  /** Returns whether the publisher still uses this channel. If not, what arrives is ignored. */
+  private boolean isCurrent() {
+    return channels.current() == channel;
   }
 
   @Override

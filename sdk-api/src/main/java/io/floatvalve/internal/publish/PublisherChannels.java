@@ -18,16 +18,13 @@ final class PublisherChannels {
   private String lastLoss = "";
   private BrokerException.@Nullable Kind openFailure; // of the last attempt; CLOSED after fencing
 
-  /** Counts confirms, nacks and returns that came too late or for unknown messages. */
+  /** Counts confirms and nacks that came too late. */
   static final class IgnoredCounts {
     long lateConfirms;
     long lateNacks;
-    long ofOldChannels;
-    long unknownConfirms;
-    long unknownReturns;
 
     Ignored toStatus() {
-      return new Ignored(lateConfirms, lateNacks, ofOldChannels, unknownConfirms, unknownReturns);
+      return new Ignored(lateConfirms, lateNacks);
     }
   }
 

@@ -256,7 +256,7 @@ class PublisherEngineTest {
   }
 
   @Test
-  void confirmsForUnknownMessages_areCountedAndIgnored() throws Exception {
+  void confirmsForUnknownMessages_areIgnored() throws Exception {
     var publisher = builder().openEngine();
     var channel = broker.nextChannel();
     var future = publisher.publish(text("a"));
@@ -272,7 +272,6 @@ class PublisherEngineTest {
     channel.listener.confirmed(0, true, null);
 
     assertThat(outcome(future).kind()).isEqualTo(Kind.CONFIRMED);
-    assertThat(publisher.status().ignored().unknownConfirms()).isEqualTo(5);
   }
 
   @Test
@@ -329,7 +328,6 @@ class PublisherEngineTest {
               });
     }
     assertThat(outcome(fresh)).isEqualTo(new Confirmed());
-    assertThat(publisher.status().ignored().ofOldChannels()).isEqualTo(1);
     assertThat(publisher.status().connection().reopened()).isEqualTo(1);
     assertThat(publisher.status().connection().lastLoss()).isEqualTo("404");
   }
@@ -414,7 +412,6 @@ class PublisherEngineTest {
 
     assertThat(outcome(second).kind()).isEqualTo(Kind.CONFIRMED);
     assertThat(publisher.status().ignored().lateConfirms()).isEqualTo(1);
-    assertThat(publisher.status().ignored().unknownConfirms()).isZero();
   }
 
   @Test

@@ -50,9 +50,6 @@ final class RandomAnswersTest {
   private final List<@Nullable Kind> expectedOutcomes = new ArrayList<>();
   private final List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
   private long nextSequence = 1;
-  private long answersForUnknownMessages;
-  private long returnsOfUnknownMessages;
-  private long answersOfOldChannels;
 
   static LongStream seeds() {
     return Seeds.of(4);
@@ -101,9 +98,6 @@ final class RandomAnswersTest {
       PublisherStatus status = publisher.status();
       assertThat(status.inFlight().messages()).isEqualTo(withoutOutcome.size());
       assertThat(status.inFlight().bytes()).isEqualTo(bytes());
-      assertThat(status.ignored().unknownConfirms()).isEqualTo(answersForUnknownMessages);
-      assertThat(status.ignored().unknownReturns()).isEqualTo(returnsOfUnknownMessages);
-      assertThat(status.ignored().ofOldChannels()).isEqualTo(answersOfOldChannels);
     }
     publisher.closeWithin(Duration.ofMillis(100));
     expectUnknownOutcomes();
@@ -174,18 +168,14 @@ final class RandomAnswersTest {
       }
       case 8, 9 -> {
         WithoutOutcome returned = withoutOutcome.get(sequence);
-        if (returned == null) {
-          returnsOfUnknownMessages++;
-        } else {
+        if (returned != null) {
           returned.returned = true;
         }
         listener.returned(sequence, 312, "NO_ROUTE", "e", "k");
       }
       case 10 -> {
         WithoutOutcome unsent = withoutOutcome.remove(sequence);
-        if (unsent == null) {
-          answersForUnknownMessages++;
-        } else {
+        if (unsent != null) {
           expectedOutcomes.set(unsent.message, Kind.NOT_SENT);
         }
         PublishLink.Unsent[] all = PublishLink.Unsent.values();
@@ -193,9 +183,7 @@ final class RandomAnswersTest {
       }
       default -> {
         WithoutOutcome unclear = withoutOutcome.remove(sequence);
-        if (unclear == null) {
-          answersForUnknownMessages++;
-        } else {
+        if (unclear != null) {
           setExpectedOutcome(unclear, Kind.UNKNOWN);
         }
         listener.outcomeUnknown(sequence, "caused by the test");
@@ -205,16 +193,15 @@ final class RandomAnswersTest {
 
   private void updateExpectedOutcomes(long sequence, boolean upTo, Kind kind) {
     if (sequence >= nextSequence || sequence < (upTo ? 0 : 1)) {
-      answersForUnknownMessages++;
-    } else if (upTo) {
+      return;
+    }
+    if (upTo) {
       var below = sequence == 0 ? withoutOutcome : withoutOutcome.headMap(sequence, true);
       below.values().forEach(each -> setExpectedOutcome(each, kind));
       below.clear();
     } else {
       WithoutOutcome answered = withoutOutcome.remove(sequence);
-      if (answered == null) {
-        answersForUnknownMessages++;
-      } else {
+      if (answered != null) {
         setExpectedOutcome(answered, kind);
       }
     }
@@ -230,7 +217,6 @@ final class RandomAnswersTest {
   }
 
   private void sendAnswerFromClosedChannel(PublishLink.Listener listener, int how) {
-    answersOfOldChannels += how == 2 ? 3 : 1;
     switch (how) {
       case 0 -> listener.confirmed(0, true, null);
       case 1 -> listener.nacked(1, false, null);

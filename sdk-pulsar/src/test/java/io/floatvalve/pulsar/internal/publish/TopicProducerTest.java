@@ -139,11 +139,6 @@ final class TopicProducerTest {
     }
 
     @Override
-    public void unknownMessageReturned(String detail) {
-      reports.add("unknown message returned");
-    }
-
-    @Override
     public void blocked(String reason) {
       reports.add("blocked");
     }

@@ -95,9 +95,6 @@ public final class ConfirmHandler
     if (sendId >>> SEQUENCE_BITS == channelMark(generation)) {
       long sequence = sendId & (1L << SEQUENCE_BITS) - 1;
       notifyIfOpen(() -> listener.returned(sequence, code, text, exchange, routingKey));
-    } else {
-      String route = " from exchange '" + exchange + "', routing key '" + routingKey + "'";
-      notifyIfOpen(() -> listener.unknownMessageReturned(code + " " + text + route));
     }
   }
 

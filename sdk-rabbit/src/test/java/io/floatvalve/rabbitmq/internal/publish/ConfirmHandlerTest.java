@@ -57,14 +57,11 @@ class ConfirmHandlerTest {
 
     highest.handleReturn(312, "x", "", "", new BasicProperties(), new byte[0]);
 
-    assertThat(recorded.events)
-        .satisfiesExactly(
-            first -> assertThat(first).startsWith("returned 5 "),
-            second -> assertThat(second).startsWith("unknown message returned"));
+    assertThat(recorded.events).singleElement().asString().startsWith("returned 5 ");
   }
 
   @Test
-  void returnedMessageWithoutValidHeader_isReportedAsUnknown() {
+  void returnedMessageWithoutValidHeader_isIgnored() {
     returnMessage("e", new BasicProperties());
     returnMessage("e", propertiesWithSendId(ConfirmHandler.sendId(6, 1)));
     returnMessage(
@@ -73,10 +70,7 @@ class ConfirmHandlerTest {
         "e",
         new BasicProperties.Builder().headers(Map.of(StoredHeaders.SEND_ID, new byte[3])).build());
 
-    assertThat(recorded.events)
-        .hasSize(4)
-        .containsOnly(
-            "unknown message returned: 312 NO_ROUTE from exchange 'e', routing key 'key'");
+    assertThat(recorded.events).isEmpty();
   }
 
   @Test
