@@ -8,16 +8,11 @@ import java.time.Duration;
  * The percentiles of one latency, such as the confirm time, as the health rules use them. All are
  * zero if there are no samples.
  */
-public record Timing(
-    long count, Duration min, Duration p50, Duration p90, Duration p99, Duration max) {
+public record Timing(long count, Duration min, Duration p50, Duration p90, Duration p99) {
   public static final Timing NONE =
-      new Timing(0, Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO);
+      new Timing(0, Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO);
 
-  /** Returns the percentiles of a stage, or {@link #NONE} if it has no samples. */
-  public static Timing of(LatencySnapshot latencies, String stage) {
-    return of(latencies.stageOrEmpty(stage));
-  }
-
+  /** Returns {@link #NONE} if there are no samples. */
   public static Timing of(Distribution latencies) {
     if (latencies.count() == 0) {
       return NONE;
@@ -27,8 +22,7 @@ public record Timing(
         Duration.ofNanos(latencies.nanosAt(0)),
         Duration.ofNanos(latencies.nanosAt(50)),
         Duration.ofNanos(latencies.nanosAt(90)),
-        Duration.ofNanos(latencies.nanosAt(99)),
-        Duration.ofNanos(latencies.nanosAt(100)));
+        Duration.ofNanos(latencies.nanosAt(99)));
   }
 
   /** Returns the percentiles of those samples of a stage that are not also in another one. */
