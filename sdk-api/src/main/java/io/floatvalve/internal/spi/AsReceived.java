@@ -1,6 +1,5 @@
 package io.floatvalve.internal.spi;
 
-import io.floatvalve.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,15 +19,5 @@ public record AsReceived(boolean routingKey, boolean persistence) {
   /** Returns the attachment of a message whose persistence the application has set. */
   public static @Nullable Object withOwnPersistence(@Nullable Object attachment) {
     return attachment instanceof AsReceived it ? new AsReceived(it.routingKey, false) : attachment;
-  }
-
-  static boolean hasReceivedRoutingKey(Message message) {
-    return MessageAttachment.of(message) instanceof AsReceived it && it.routingKey;
-  }
-
-  /** Returns whether a publisher sends the message as a persistent one. */
-  public static boolean isSentPersistent(Message message) {
-    return message.persistent()
-        || (MessageAttachment.of(message) instanceof AsReceived it && it.persistence);
   }
 }

@@ -32,4 +32,13 @@ public final class MessageAttachment {
   public static @Nullable Object of(Message message) {
     return OF_MESSAGE.get(message);
   }
+
+  static boolean hasReceivedRoutingKey(Message message) {
+    return of(message) instanceof AsReceived it && it.routingKey();
+  }
+
+  /** Returns whether a publisher sends the message as a persistent one. */
+  public static boolean isSentPersistent(Message message) {
+    return message.persistent() || (of(message) instanceof AsReceived it && it.persistence());
+  }
 }
