@@ -67,8 +67,10 @@ public final class RequeueRule {
 
   /**
    * Returns whether the waiting messages should be requeued now, except for {@code keep} of them.
+   * If they should once the prefetch has fallen, this also hastens that, by cancelling the consumer
+   * that has the old prefetch.
    */
-  public boolean isUseful(ReceivedMessage oldest, int keep, Duration consumerTimeout) {
+  public boolean prepareRequeue(ReceivedMessage oldest, int keep, Duration consumerTimeout) {
     if (!switcher.isSideBySide()) {
       return false;
     }
@@ -89,16 +91,26 @@ public final class RequeueRule {
   }
 
   /**
-   * Three kinds of messages are not requeued. If the consumer of a message is still subscribed, the
-   * broker would redeliver the message to it at once. If a message was delivered before, another
-   * requeue could exceed the delivery limit of the queue. A message with an expiration can expire
-   * only in the queue.
+   * Cancels the old consumer if the prefetch is being changed, and returns the filter for one pass
+   * over the waiting messages. Besides those of {@link #mayRequeue}, it accepts the few that the
+   * new consumer must receive before the old one can end.
    */
-  public Predicate<ReceivedMessage> mayRequeue() {
+  public Predicate<ReceivedMessage> beginRequeue() {
     AtomicInteger forNewConsumer = new AtomicInteger(switcher.cancelOldEarly());
     return message ->
-        !message.redelivered()
-            && message.properties().getExpiration() == null
-            && (!switcher.isSubscribed(message.consumer()) || forNewConsumer.getAndDecrement() > 0);
+        mayRequeue(message) || (survivesRequeue(message) && forNewConsumer.getAndDecrement() > 0);
+  }
+
+  /** The broker would redeliver a message at once to its consumer, if that is still subscribed. */
+  public boolean mayRequeue(ReceivedMessage message) {
+    return survivesRequeue(message) && !switcher.isSubscribed(message.consumer());
+  }
+
+  /**
+   * If a message was delivered before, another requeue could exceed the delivery limit of the
+   * queue. A message with an expiration can expire only in the queue.
+   */
+  private static boolean survivesRequeue(ReceivedMessage message) {
+    return !message.redelivered() && message.properties().getExpiration() == null;
   }
 }
