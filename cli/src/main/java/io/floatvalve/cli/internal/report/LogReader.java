@@ -37,7 +37,7 @@ final class LogReader {
   private final Path file;
   private final double nanosPerValue;
   private final Consumer<String> warnings;
-  private final IntervalTimes times;
+  private final IntervalTimes times = new IntervalTimes();
   private BiPredicate<String, Span> selection = (tag, span) -> true;
   private LongConsumer progress = bytes -> {};
   private Consumer<String> process = name -> {};
@@ -49,7 +49,6 @@ final class LogReader {
     this.file = file;
     this.nanosPerValue = nanosPerValue;
     this.warnings = warnings;
-    times = new IntervalTimes(text -> warnings.accept(file + ": " + text));
   }
 
   /** Decodes only the intervals with a tag and a time that pass this test. */
@@ -171,27 +170,20 @@ final class LogReader {
   private static String whyNoInterval(String line) {
     return PERCENTILES.matcher(line).lookingAt()
         ? "this is a percentile distribution (.hgrm), which has no intervals. Pass the interval log (.hlog) from which it was made"
-        : "not an interval of an HdrHistogram log: expected [Tag=NAME,]START,LENGTH,MAX,HISTOGRAM";
+        : "not an interval of an HdrHistogram log: expected [Tag=NAME,]START,LENGTH,MAX,HISTOGRAM, with times in seconds";
   }
 
   /** Returns null if the interval is not selected. */
   private @Nullable Interval parse(String line) throws DataFormatException {
-    String[] fields = line.split(",", 9);
+    String[] fields = line.split(",", 6);
     int first = line.startsWith("Tag=") ? 1 : 0;
     String histogram = fields[fields.length - 1].strip();
-    int numbers = fields.length - first - 1;
-    boolean decimalCommas = numbers == 6;
-    if ((numbers != 3 && !decimalCommas)
+    if (fields.length != first + 4
         || !(histogram.startsWith("HIST") || histogram.startsWith("DHIS"))) {
       throw new DataFormatException("wrong fields");
     }
     String tag = first == 1 ? fields[0].substring("Tag=".length()) : "untagged";
-    Span span =
-        decimalCommas
-            ? times.span(
-                fields[first] + "." + fields[first + 1],
-                fields[first + 2] + "." + fields[first + 3])
-            : times.span(fields[first], fields[first + 1]);
+    Span span = times.span(fields[first], fields[first + 1]);
     Interval interval = selection.test(tag, span) ? decode(tag, span, histogram) : null;
     isLog = true;
     return interval;

@@ -31,9 +31,8 @@ final class LogTime implements ITypeConverter<Double> {
   public Double convert(String argument) {
     String text = argument.strip().toUpperCase(Locale.ROOT);
     try {
-      if (text.matches("\\d{1,14}(\\.\\d+)?")) {
-        double number = Double.parseDouble(text);
-        return number > IntervalTimes.MAX_SECONDS ? number / 1e3 : number;
+      if (text.matches("\\d{1,11}(\\.\\d+)?")) {
+        return Double.parseDouble(text);
       }
       if (text.matches("\\d{1,6}[SMHD]")) {
         Duration ago = Duration.parse((text.endsWith("D") ? "P" : "PT") + text);

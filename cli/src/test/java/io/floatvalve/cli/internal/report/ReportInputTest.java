@@ -130,26 +130,14 @@ final class ReportInputTest {
   }
 
   @Test
-  void decimalCommas_areRead() throws IOException {
-    String text =
-        "#[StartTime: " + START + ".750 (seconds since epoch)]\n" + line(TAG, 0.5, 2.5, 1, 7);
+  void decimalCommasAndMilliseconds_areRefused() throws IOException {
+    String commas = line(TAG, 0.5, 2.5, 1, 7).replaceAll("(\\d)\\.(\\d)", "$1,$2");
+    String millis = line(TAG, START * 1e3, 1_000, 1, 7);
 
-    assertThat(logs.output(logs.file("a.hlog", text.replaceAll("(\\d)\\.(\\d)", "$1,$2"))))
-        .contains(" 7 1.000");
-    assertThat(logs.page()).contains("2.5 s from 2023-11-14 22:00:01 UTC");
-  }
-
-  @ParameterizedTest
-  @CsvSource({"0,1", "0.127,1", "288000,1", "1699999200,1", "1699999200000,1000"})
-  void endTimes_areReadWithAWarning(double first, double step) throws IOException {
-    StringBuilder text = new StringBuilder();
-    for (int i = 0; i < 60; i++) {
-      text.append(line(TAG, first + i * step, first + (i + 1) * step, 1, 1));
+    for (String text : List.of(commas, millis)) {
+      assertThat(logs.report(logs.file("a.hlog", text)).err())
+          .contains("a.hlog, line 1: not an interval", "with times in seconds");
     }
-
-    assertThat(logs.report(logs.file("a.hlog", text)).err())
-        .contains("end times in place of lengths");
-    assertThat(logs.page()).containsPattern("soft\">60 s[ <]");
   }
 
   @Test
@@ -195,7 +183,7 @@ final class ReportInputTest {
     "2023-11-14T22:01,2023-11-14T22:03",
     "2023-11-14 22:01:30,2023-11-14 22:02:01 UTC",
     "2023-11-14T23:01+01:00,2023-11-14t22:03:00.000z",
-    "1699999260,1699999380000"
+    "1699999260,1699999380"
   })
   void fromAndTo_keepTheIntervalsThatOverlap(String from, String to) throws IOException {
     String log = logs.file("a.hlog", fourMinutes(START));
