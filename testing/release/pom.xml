@@ -13,6 +13,7 @@
   <properties>
     <module.name>io.floatvalve.release</module.name>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <spring-boot.version>4.1.3</spring-boot.version>
     <test.unanalysed>PublicApiTest</test.unanalysed>
   </properties>
   <dependencies>
@@ -52,6 +53,19 @@
       <artifactId>floatvalve-testing-kit</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>
+    </dependency>
+    <!-- For the dead letters of a switched listener. -->
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-amqp</artifactId>
+      <version>${spring-boot.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-logging</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param published a time just after the broker had confirmed the original
  * @param due the time before which a retry must not run; null if it may run at once
  * @param failure null unless the message is a dead letter
- * @param content the result of {@link #contentOf} for the original
+ * @param content the result of {@link #contentOf} for the original, or its decoded {@link
+ *     OrderEvent} as text
  */
 record Expected(
     String id,
@@ -40,6 +41,10 @@ record Expected(
 
   Expected withAttempt(@Nullable Integer number) {
     return new Expected(id, number, routingKey, published, due, failure, content);
+  }
+
+  Expected withContent(String text) {
+    return new Expected(id, attempt, routingKey, published, due, failure, text);
   }
 
   Expected dueAt(@Nullable Instant time) {

@@ -21,7 +21,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The program behind {@code testing/release/record-format}. It lets a release write on brokers of
- * its own, and saves what plain clients then find there.
+ * its own, and saves what plain clients then find there. It never replaces a recording.
  *
  * @param jars the folder with the jars of the release
  * @param command the class path of its command {@code floatvalve}
@@ -43,6 +43,9 @@ public record FormatRecorder(int format, Path jars, String command, Path work) {
     Files.createDirectories(Recording.folderOf(format));
     List<Callable<Path>> parts = new ArrayList<>();
     for (Recording.Name name : Recording.namesIn(format, Story.values())) {
+      if (Files.exists(name.file())) {
+        continue;
+      }
       parts.add(
           () -> {
             try (PlainClient plain =
@@ -53,8 +56,12 @@ public record FormatRecorder(int format, Path jars, String command, Path work) {
             }
           });
     }
-    parts.add(() -> recordLogs(Storage.DEFAULT_QUEUE, rabbit.uri()));
-    parts.add(() -> recordLogs(Storage.TOPIC, pulsar.serviceUrl()));
+    for (LogStory story : LogStory.allIn(format).toList()) {
+      if (!Files.exists(Recording.logsOf(format, story))) {
+        String uri = story.storage() == Storage.TOPIC ? pulsar.serviceUrl() : rabbit.uri();
+        parts.add(() -> recordLogs(story, uri));
+      }
+    }
     ExecutorService threads = Executors.newFixedThreadPool(4);
     try {
       for (Future<Path> part : threads.invokeAll(parts)) {
@@ -108,9 +115,9 @@ public record FormatRecorder(int format, Path jars, String command, Path work) {
   }
 
   /** The name of the host is the only part of a log that changes. */
-  private Path recordLogs(Storage storage, String uri) throws Exception {
-    Path written = run(LogWriter.class, storage.name(), uri, "orders-" + UUID.randomUUID());
-    Path saved = Files.createDirectory(Recording.logsOf(format, storage));
+  private Path recordLogs(LogStory story, String uri) throws Exception {
+    Path written = run(LogWriter.class, story.name(), uri, "orders-" + UUID.randomUUID());
+    Path saved = Files.createDirectory(Recording.logsOf(format, story));
     for (Path log : LogWriter.logsIn(written)) {
       Files.writeString(
           saved.resolve(log.getFileName()),

@@ -39,19 +39,22 @@ public final class LogWriter {
   private final AtomicInteger callsOfFailing = new AtomicInteger();
   private final Semaphore succeeded = new Semaphore(0);
   private final int format;
+  private final LogStory story;
   private final Path folder;
 
-  private LogWriter(int format, Path folder) {
+  private LogWriter(int format, LogStory story, Path folder) {
     this.format = format;
+    this.story = story;
     this.folder = folder;
   }
 
-  /** The arguments are the format, the storage, the URI, the source and a folder. */
+  /** The arguments are the format, the story, the URI, the source and a folder. */
   public static void main(String[] args) throws Exception {
     Path folder = Path.of(args[4]);
     BeforeUpgrade.writeLocationOfJar(folder);
-    LogWriter writer = new LogWriter(Integer.parseInt(args[0]), folder);
-    Storage storage = Storage.valueOf(args[1]);
+    LogStory story = LogStory.valueOf(args[1]);
+    LogWriter writer = new LogWriter(Integer.parseInt(args[0]), story, folder);
+    Storage storage = story.storage();
     try (Orders orders = Orders.declare(storage, args[2], args[3])) {
       writer.logCalls(orders);
     }
@@ -65,8 +68,8 @@ public final class LogWriter {
     try (LatencyLog log = LatencyLog.open(folder, Duration.ofSeconds(1));
         Publisher<byte[]> publisher = orders.messaging().publisher(orders.source()).open();
         MessageConsumer consumer = start(orders)) {
-      log.add("orders", publisher::latency);
-      log.add("billing", consumer::latency);
+      log.add(story.nameFor("orders"), publisher::latency);
+      log.add(story.nameFor("billing"), consumer::latency);
       if (format >= 5) {
         publishAndHandle(publisher, "failing");
         expect(2, "billing.handler", "billing.failed_calls");
@@ -119,7 +122,7 @@ public final class LogWriter {
       Publisher<byte[]> unbound =
           messaging
               .exchangePublisher("amq.direct", keyWithoutQueue, Codec.bytes())
-              .name("unbound")
+              .name(story.nameFor("unbound"))
               .open();
       Orders.ids("returned").forEach(id -> publishReturned(unbound, id));
       if (format >= 7) {
@@ -151,7 +154,9 @@ public final class LogWriter {
 
   private void expect(long values, String... tags) {
     for (String tag : tags) {
-      contents.counts().merge(tag, values, Long::sum);
+      int dot = tag.indexOf('.');
+      String name = story.nameFor(tag.substring(0, dot));
+      contents.counts().merge(name + tag.substring(dot), values, Long::sum);
     }
   }
 

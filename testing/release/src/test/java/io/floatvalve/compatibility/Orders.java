@@ -35,6 +35,7 @@ record Orders(Messaging messaging, String source) implements AutoCloseable {
     DEFAULT_QUEUE,
     CLASSIC_QUEUE,
     SINGLE_ACTIVE_QUEUE,
+    LIMITED_QUEUE,
     TOPIC
   }
 
@@ -46,6 +47,9 @@ record Orders(Messaging messaging, String source) implements AutoCloseable {
     } else if (storage == Storage.SINGLE_ACTIVE_QUEUE) {
       ((RabbitMessaging) messaging)
           .declare(RabbitQueue.quorum(source).withoutDeliveryLimit().singleActiveConsumer());
+    } else if (storage == Storage.LIMITED_QUEUE) {
+      ((RabbitMessaging) messaging)
+          .declare(RabbitQueue.quorum(source).argument("x-delivery-limit", 20));
     } else {
       messaging.declare(source);
     }
@@ -84,14 +88,18 @@ record Orders(Messaging messaging, String source) implements AutoCloseable {
             return message.payload();
           }
         };
+    return consumerWith(codec);
+  }
+
+  <T> ConsumerBuilder<T> consumerWith(Codec<T> codec) {
     return subscribed(messaging.consumer(source, codec));
   }
 
-  private ConsumerBuilder<byte[]> subscribed(ConsumerBuilder<byte[]> builder) {
+  private <T> ConsumerBuilder<T> subscribed(ConsumerBuilder<T> builder) {
     return messaging instanceof PulsarMessaging ? builder.subscription("billing") : builder;
   }
 
-  static Delivery<byte[]> next(PullConsumer<byte[]> consumer) throws InterruptedException {
+  static <T> Delivery<T> next(PullConsumer<T> consumer) throws InterruptedException {
     return Objects.requireNonNull(
         consumer.poll(Duration.ofMinutes(1)), "an expected message did not arrive in a minute");
   }

@@ -4,11 +4,19 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Reads and writes what a broker stores with that broker's own client, and nothing of the SDK. */
 interface PlainClient extends AutoCloseable {
-  /** A queue with its arguments, or a topic with its subscriptions. */
-  record Destination(String name, Map<String, Object> settings) {}
+  /**
+   * A queue with its arguments, or a topic with its subscriptions.
+   *
+   * @param replays the exchange that a replay has declared for the queue, if there is one
+   */
+  record Destination(String name, Map<String, Object> settings, @Nullable Exchange replays) {}
+
+  /** An exchange, with the key of its binding. */
+  record Exchange(String name, String type, boolean durable, boolean autoDelete, String key) {}
 
   /**
    * A stored message, in values that JSON can hold.

@@ -54,7 +54,7 @@ final class PlainPulsar implements PlainClient {
     String topics = node.rest().send("GET", "persistent/public/default", "");
     return Stream.of(source, retriesOf(source), source + ".dead")
         .filter(topic -> topics.contains("/" + topic + "\""))
-        .map(topic -> new Destination(topic, Map.of("subscriptions", subscriptionsOf(topic))))
+        .map(topic -> new Destination(topic, Map.of("subscriptions", subscriptionsOf(topic)), null))
         .toList();
   }
 
@@ -94,7 +94,7 @@ final class PlainPulsar implements PlainClient {
     fields.put("publishTime", message.getPublishTime());
     fields.put("eventTime", message.getEventTime());
     fields.put("deliverAt", ((MessageImpl<byte[]>) message).getDeliverAtTime());
-    fields.values().removeIf(Long.valueOf(0)::equals);
+    fields.values().removeIf(each -> each == null || each.equals(0L));
     return fields;
   }
 
@@ -115,9 +115,11 @@ final class PlainPulsar implements PlainClient {
       TypedMessageBuilder<byte[]> message =
           producer
               .newMessage()
-              .key((String) fields.get("key"))
               .properties(shifted(stored.headers(), shift))
               .value(stored.payload().getBytes(UTF_8));
+      if (fields.get("key") instanceof String key) {
+        message.key(key);
+      }
       if (fields.get("eventTime") instanceof Long time) {
         message.eventTime(time);
       }
@@ -131,9 +133,10 @@ final class PlainPulsar implements PlainClient {
   private static Map<String, String> shifted(Map<String, Object> recorded, Duration shift) {
     Map<String, String> properties = new TreeMap<>();
     recorded.forEach((name, value) -> properties.put(name, value.toString()));
-    properties.computeIfPresent(
-        "floatvalve-origin-time",
-        (name, time) -> Long.toString(Long.parseLong(time) + shift.toMillis()));
+    for (String millis : List.of("floatvalve-origin-time", "floatvalve-deliver-at")) {
+      properties.computeIfPresent(
+          millis, (name, time) -> Long.toString(Long.parseLong(time) + shift.toMillis()));
+    }
     for (String mark : List.of("floatvalve-refusal", "floatvalve-first-outage-failure")) {
       properties.computeIfPresent(mark, (name, value) -> PlainClient.shiftMark(value, shift));
     }

@@ -19,6 +19,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -54,16 +56,46 @@ final class PlainRabbit implements PlainClient {
   /** AMQP cannot show the arguments of a queue, so this needs a node that has {@code ctl}. */
   @Override
   public List<Destination> describe(String source) {
-    String queues = node.ctl("-q", "list_queues", "name", "arguments", "--formatter", "json");
+    JsonNode bindings = list("list_bindings", "source_name", "destination_name", "routing_key");
     Set<String> names = Set.of(source, retriesOf(source), source + ".dead");
     Map<String, Destination> found = new TreeMap<>();
-    for (JsonNode queue : JsonMapper.shared().readTree(queues)) {
+    for (JsonNode queue : list("list_queues", "name", "arguments")) {
       String name = queue.get("name").asString();
       if (names.contains(name)) {
-        found.put(name, new Destination(name, argumentsOf(queue)));
+        found.put(name, new Destination(name, argumentsOf(queue), replaysOf(name, bindings)));
       }
     }
     return List.copyOf(found.values());
+  }
+
+  private @Nullable Exchange replaysOf(String queue, JsonNode bindings) {
+    for (JsonNode binding : bindings) {
+      String exchange = binding.get("source_name").asString();
+      if (exchange.startsWith(queue) && binding.get("destination_name").asString().equals(queue)) {
+        return describeExchange(exchange, binding.get("routing_key").asString());
+      }
+    }
+    return null;
+  }
+
+  private Exchange describeExchange(String name, String key) {
+    JsonNode found =
+        list("list_exchanges", "name", "type", "durable", "auto_delete")
+            .valueStream()
+            .filter(each -> each.get("name").asString().equals(name))
+            .findAny()
+            .orElseThrow();
+    return new Exchange(
+        name,
+        found.get("type").asString(),
+        found.get("durable").asBoolean(),
+        found.get("auto_delete").asBoolean(),
+        key);
+  }
+
+  private JsonNode list(String... command) {
+    Stream<String> all = Stream.concat(Stream.of(command), Stream.of("-q", "--formatter", "json"));
+    return JsonMapper.shared().readTree(node.ctl(all.toArray(String[]::new)));
   }
 
   /** {@code rabbitmqctl} prints an argument as its name, its type and its value. */
@@ -127,6 +159,12 @@ final class PlainRabbit implements PlainClient {
   @Override
   public void create(Destination queue) throws IOException {
     channel.queueDeclare(queue.name(), true, false, false, AmqpTables.fromJson(queue.settings()));
+    Exchange replays = queue.replays();
+    if (replays != null) {
+      channel.exchangeDeclare(
+          replays.name(), replays.type(), replays.durable(), replays.autoDelete(), null);
+      channel.queueBind(queue.name(), replays.name(), replays.key());
+    }
   }
 
   @Override

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.cli.Main;
 import io.floatvalve.compatibility.LogWriter.Contents;
-import io.floatvalve.compatibility.Orders.Storage;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
@@ -37,10 +36,7 @@ final class RecordedLogsTest {
   static Stream<Path> recordedLogs() throws IOException {
     return Recording.formats()
         .boxed()
-        .flatMap(
-            format ->
-                Stream.of(Storage.DEFAULT_QUEUE, Storage.TOPIC)
-                    .map(storage -> Recording.logsOf(format, storage)));
+        .flatMap(format -> LogStory.allIn(format).map(story -> Recording.logsOf(format, story)));
   }
 
   @ParameterizedTest
@@ -74,6 +70,7 @@ final class RecordedLogsTest {
 
     assertThat(countsIn(csv)).containsAllEntriesOf(expected.counts());
     for (String tag : expected.counts().keySet()) {
+      assertThat(page).content(UTF_8).contains(tag.substring(0, tag.indexOf('.')));
       if (TEXTS.containsKey(tag)) {
         assertThat(page).content(UTF_8).contains(TEXTS.get(tag));
       }

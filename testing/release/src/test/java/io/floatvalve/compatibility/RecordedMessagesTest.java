@@ -17,6 +17,7 @@ import io.floatvalve.cli.Main;
 import io.floatvalve.compatibility.Orders.Storage;
 import io.floatvalve.compatibility.PlainClient.Stored;
 import io.floatvalve.compatibility.Recording.Name;
+import io.floatvalve.jackson.JsonCodec;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
 import java.io.IOException;
@@ -33,6 +34,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,7 +79,8 @@ final class RecordedMessagesTest {
   }
 
   static Stream<Name> withWaitingMessages() throws IOException {
-    return recordingsOf(Story.ORDERS, Story.RETRY_IN_SOURCE, Story.DECLARATION, Story.OUTAGE);
+    return recordingsOf(
+        Story.ORDERS, Story.RETRY_IN_SOURCE, Story.DECLARATION, Story.OUTAGE, Story.DELAYED);
   }
 
   static Stream<Name> withOutageFailures() throws IOException {
@@ -88,6 +91,14 @@ final class RecordedMessagesTest {
     return recordingsOf(
             Story.OUTAGE, Story.MAX_OUTAGE, Story.RETRIED_IN_ROLLBACK, Story.REPLAYED_IN_ROLLBACK)
         .filter(each -> each.storage() != Storage.CLASSIC_QUEUE);
+  }
+
+  static Stream<Name> withJson() throws IOException {
+    return recordingsOf(Story.SEALED_JSON);
+  }
+
+  static Stream<Name> ofSwitchedListeners() throws IOException {
+    return recordingsOf(Story.ADDED_DEAD_LETTERS, Story.COPIED_DEAD_LETTER);
   }
 
   static Stream<Name> withFiles() throws IOException {
@@ -230,6 +241,50 @@ final class RecordedMessagesTest {
 
     boolean goesOn = name.story() == Story.MAX_OUTAGE || name.story() == Story.RETRIED_IN_ROLLBACK;
     assertThat(calls).hasValue(goesOn ? 1 : 2);
+  }
+
+  @ParameterizedTest
+  @MethodSource("withJson")
+  void sealedType_isDecodedFromMessagesRetriesAndReplays(Name recorded) throws Exception {
+    declare(recorded);
+    putWhenAllAreDue();
+    assertThat(deadLetters().replay()).isOne();
+    Map<String, Expected> missing = new HashMap<>(byId(recording.expected()));
+
+    try (var consumer = orders.consumerWith(JsonCodec.of(OrderEvent.class)).pull()) {
+      while (!missing.isEmpty()) {
+        Delivery<OrderEvent> delivery = Orders.next(consumer);
+        Expected expected = missing.remove(delivery.message().messageId());
+        assertThat(delivery.value()).hasToString(expected.content());
+        assertThat(delivery.attempt()).isEqualTo(expected.attempt());
+        delivery.ack();
+      }
+    }
+  }
+
+  /** The listener may declare the queue only for a new dead letter, so it gets one. */
+  @ParameterizedTest
+  @MethodSource("ofSwitchedListeners")
+  void addedDeadLetters_areListedAndReplayed_besideANewOne(Name recorded) throws Exception {
+    declare(recorded);
+    putWhenAllAreDue();
+    Map<String, Expected> old = byId(recording.deadLetters());
+    try (SwitchedListener listener = new SwitchedListener(plain.uri(), source)) {
+      Message unconvertible = Orders.message(Orders.UNDECODABLE).toBuilder().key("new").build();
+      orders.messaging().publisher(source).open().publish(unconvertible);
+      listener.awaitDeadLetters(1);
+    }
+    Predicate<DeadLetter> isOld = each -> !"new".equals(each.message().key());
+
+    List<DeadLetter> listed = new ArrayList<>();
+    deadLetters().forEach(listed::add);
+
+    assertThat(listed).hasSize(old.size() + 1);
+    assertThat(listed.stream().filter(isOld))
+        .hasSize(old.size())
+        .allSatisfy(each -> expectDeadLetter(each, old.get(each.message().messageId())));
+    assertThat(deadLetters().filter(isOld).replay()).isEqualTo(old.size());
+    expectFirstAttempts(recording.deadLetters());
   }
 
   /** Creates the queues or topics as the release has, and then starts the application on them. */

@@ -70,8 +70,8 @@ record Recording(List<Expected> expected, List<Destination> destinations, List<S
     return FORMATS.resolve(Integer.toString(format));
   }
 
-  static Path logsOf(int format, Storage storage) {
-    return folderOf(format).resolve("logs." + inFileName(storage));
+  static Path logsOf(int format, LogStory story) {
+    return folderOf(format).resolve("logs." + inFileName(story));
   }
 
   private static String inFileName(Enum<?> constant) {

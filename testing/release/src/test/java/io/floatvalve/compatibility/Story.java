@@ -2,6 +2,7 @@ package io.floatvalve.compatibility;
 
 import static io.floatvalve.compatibility.Orders.Storage.CLASSIC_QUEUE;
 import static io.floatvalve.compatibility.Orders.Storage.DEFAULT_QUEUE;
+import static io.floatvalve.compatibility.Orders.Storage.LIMITED_QUEUE;
 import static io.floatvalve.compatibility.Orders.Storage.SINGLE_ACTIVE_QUEUE;
 import static io.floatvalve.compatibility.Orders.Storage.TOPIC;
 
@@ -35,7 +36,19 @@ enum Story {
   RETRIED_IN_ROLLBACK(10, TOPIC),
 
   /** Like {@link #RETRIED_IN_ROLLBACK}, but it first becomes a dead letter, and is replayed. */
-  REPLAYED_IN_ROLLBACK(10, TOPIC);
+  REPLAYED_IN_ROLLBACK(10, TOPIC),
+
+  /** A retry, a dead letter and new messages, each with another subclass of {@link OrderEvent}. */
+  SEALED_JSON(12, DEFAULT_QUEUE, TOPIC),
+
+  /** Two messages with {@code deliverAfter}, of which one has a key. */
+  DELAYED(12, TOPIC),
+
+  /** The starter has kept a message that a switched listener cannot convert, and one that fails. */
+  ADDED_DEAD_LETTERS(12, LIMITED_QUEUE),
+
+  /** It has kept a message that cannot be converted, from a queue without a delivery limit. */
+  COPIED_DEAD_LETTER(13, CLASSIC_QUEUE);
 
   private final int firstFormat;
 

@@ -17,6 +17,7 @@ import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.compatibility.Orders.Storage;
+import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import java.net.ConnectException;
 import java.nio.file.Path;
@@ -70,7 +71,12 @@ public final class StoryWriter {
     BeforeUpgrade.writeLocationOfJar(folder);
     Storage storage = Storage.valueOf(args[2]);
     try (Orders orders = Orders.declare(storage, args[3], args[4])) {
-      StoryWriter writer = new StoryWriter(Integer.parseInt(args[0]), storage, args[3], orders);
+      int format = Integer.parseInt(args[0]);
+      // Some stories begin with a publish, and from format 13, declare does not create the topic.
+      if (format >= 12 && orders.messaging() instanceof PulsarMessaging pulsar) {
+        pulsar.declareSubscription(orders.source(), "billing");
+      }
+      StoryWriter writer = new StoryWriter(format, storage, args[3], orders);
       JsonMapper.shared()
           .writeValue(folder.resolve(EXPECTED_FILE), writer.write(Story.valueOf(args[1])));
     }
@@ -93,6 +99,13 @@ public final class StoryWriter {
         deadLetterAndReplay("outage");
         yield List.of(failAgain());
       }
+      case SEALED_JSON -> leaveEvents();
+      case DELAYED ->
+          List.of(
+              publishDelayed(Orders.message("with-key").toBuilder()),
+              publishDelayed(Orders.message("without-key").toBuilder().key(null)));
+      case ADDED_DEAD_LETTERS -> leaveToSwitchedListener(true);
+      case COPIED_DEAD_LETTER -> leaveToSwitchedListener(false);
     };
   }
 
@@ -256,6 +269,51 @@ public final class StoryWriter {
       }
     }
     return messages;
+  }
+
+  private List<Expected> leaveEvents() throws InterruptedException {
+    List<Expected> left = new ArrayList<>();
+    Instant start = Instant.now();
+    try (PullConsumer<byte[]> consumer = orders.consume()) {
+      left.add(publishEvent("retry").withAttempt(2));
+      Orders.next(consumer).retryAfter(LAST_DELAY);
+      orders.awaitResults("retried", 1);
+      Expected dead = publishEvent("dead");
+      Orders.next(consumer).deadLetter(BeforeUpgrade.REASON);
+      orders.awaitResults("dead_lettered", 1);
+      left.add(dead.failed(BeforeUpgrade.REASON, start));
+    }
+    left.add(publishEvent("queued"));
+    if (format >= 13) {
+      left.add(publishEvent("archived"));
+    }
+    return left;
+  }
+
+  private Expected publishEvent(String id) {
+    return publish(OrderEvent.message(id)).withContent(OrderEvent.BY_ID.get(id).toString());
+  }
+
+  private Expected publishDelayed(Message.Builder message) {
+    Instant due = Instant.now().plus(LAST_DELAY);
+    return publish(message.deliverAfter(LAST_DELAY).build()).dueAt(due);
+  }
+
+  private List<Expected> leaveToSwitchedListener(boolean alsoRequeued) throws InterruptedException {
+    List<Expected> left = new ArrayList<>();
+    Instant start = Instant.now();
+    try (SwitchedListener listener = new SwitchedListener(uri, orders.source())) {
+      Expected undecodable = publish(Orders.UNDECODABLE);
+      listener.awaitDeadLetters(1);
+      left.add(undecodable.failed(".*MessageConversionException.*", start));
+      if (alsoRequeued) {
+        Message convertible = Orders.message("dead").toBuilder().contentEncoding("UTF-8").build();
+        Expected dead = publish(convertible).withAttempt(SwitchedListener.ATTEMPTS);
+        listener.awaitDeadLetters(2);
+        left.add(dead.failed(".*IllegalStateException.*", start));
+      }
+    }
+    return left;
   }
 
   private ConsumerBuilder<byte[]> backingOff() {
