@@ -80,11 +80,11 @@ final class RecordedLogsTest {
     }
   }
 
-  /** The columns begin with {@code run,name,stage,row,from,to,messages}. */
+  /** The columns begin with {@code run,name,stage,row,from,to,messages}. Names can be quoted. */
   private static Map<String, Long> countsIn(Path csv) throws IOException {
     Map<String, Long> counts = new HashMap<>();
     for (String line : Files.readAllLines(csv)) {
-      String[] cells = line.split(",", -1);
+      String[] cells = line.replace("\"", "").split(",", -1);
       if (cells[3].equals("total")) {
         counts.put(cells[1] + "." + cells[2], Long.valueOf(cells[6]));
       }
