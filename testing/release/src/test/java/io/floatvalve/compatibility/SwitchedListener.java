@@ -22,6 +22,7 @@ final class SwitchedListener implements AutoCloseable {
 
   @EnableAutoConfiguration
   static final class Billing {
+    @SuppressWarnings("DoNotCallSuggester") // Spring is meant to call it
     @RabbitListener(queues = "${queue}")
     void bill(String order) {
       throw new IllegalStateException(BeforeUpgrade.REASON);
