@@ -336,8 +336,30 @@ final class EndOfCallTest {
         .isTrue();
   }
 
+  @Test
+  void interceptorOfAnOrderedHandler_doesNotGoOnAfterAFailedPublish() {
+    Set<Object> done = new HashSet<>();
+    intercept(
+        (delivery, next) -> {
+          if (done.contains(delivery.value())) {
+            return CompletableFuture.completedFuture(null);
+          }
+          CompletionStage<?> stage = next.call();
+          done.add(delivery.value());
+          return stage;
+        });
+    Publisher<String> out = output();
+    time.broker.setFull(true);
+
+    Form.ORDERED.start(consumerOf(MESSAGES), each -> out.publishAsync(each.value()));
+
+    Time.sleep(5);
+    time.broker.setFull(false);
+    assertThat(Time.within(60, () -> stored("out").equals(texts(MESSAGES)))).isTrue();
+  }
+
   @ParameterizedTest
-  @EnumSource(names = {"PLAIN", "NON_BLOCKING"})
+  @EnumSource(names = {"PLAIN", "ORDERED", "NON_BLOCKING"})
   void interceptorThatAcknowledgesBeforeItKnowsTheResult_losesNothing(Form form) {
     intercept(
         (delivery, next) -> {

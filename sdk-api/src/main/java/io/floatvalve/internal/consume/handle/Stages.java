@@ -57,6 +57,13 @@ final class Stages {
     return unconfirmed.isEmpty() ? null : new PublishException(unconfirmed);
   }
 
+  /** Takes the result of {@link HandlerCall#runBlocking} in an ordered consumer. */
+  static void throwIfFailed(CompletionStage<?> complete) throws Exception {
+    if (complete != DeliveryHandler.DONE) {
+      throw (Exception) complete.handle((value, failure) -> failure).toCompletableFuture().join();
+    }
+  }
+
   /** Completes a future, exceptionally if there is a failure. */
   static boolean complete(CompletableFuture<?> future, @Nullable Throwable failure) {
     return failure == null ? future.complete(null) : future.completeExceptionally(failure);
