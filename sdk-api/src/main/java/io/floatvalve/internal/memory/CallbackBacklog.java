@@ -19,6 +19,8 @@ import java.util.concurrent.locks.ReentrantLock;
  *
  * <p>At a quarter of the heap, further messages are rejected, also those of callers that cannot
  * wait. That ceiling counts only memory that is certainly in use, and so no confirmed payload.
+ * After one caller has waited there in vain, the next ones do not wait until a callback has ended.
+ * Otherwise a job that holds their lock would need a whole timeout for each message.
  *
  * <p>The owner must call {@link #add} and {@link #remove} under one lock. The rest needs none.
  */
@@ -35,6 +37,7 @@ public final class CallbackBacklog {
   private volatile long removed;
   private volatile long kept;
   private volatile long limit; // written under the lock
+  private long removedAtTimeout = -1; // guarded by the lock
   private volatile int waiters; // written under the lock
 
   public CallbackBacklog(long memoryLimit, long heap) {
@@ -85,7 +88,8 @@ public final class CallbackBacklog {
     try {
       long left = timeoutNanos;
       while (left > half ? !hasSpace() : isFull()) {
-        if (left <= 0) {
+        if (left <= 0 || (isFull() && removed == removedAtTimeout)) {
+          removedAtTimeout = removed;
           return false;
         }
         long before = removed;
