@@ -9,8 +9,10 @@ import com.rabbitmq.client.Envelope;
 import com.rabbitmq.client.GetResponse;
 import io.floatvalve.Codec;
 import io.floatvalve.DeadLetters;
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -43,6 +45,8 @@ final class ReplayedKeysTest {
         ok = rabbit_policy:set(
           B("/"), B("keyed"), B("-keyed-[0-9]+$"), Definition, 0, B("queues"), B("t")),
         rabbit_auth_backend_internal:add_user(B("replayer"), B("replayer"), B("t")),
+        ok = rabbit_auth_backend_internal:set_user_limits(
+          B("replayer"), B("{\\"max-channels\\": 10}"), B("t")),
         rabbit_auth_backend_internal:set_permissions(
           B("replayer"), B("/"), B(".*"), B("^amq.default$|[0-9]$"), B(".*"), B("t")).
         """);
@@ -165,6 +169,22 @@ final class ReplayedKeysTest {
     assertThat(warnings).filteredOn(each -> each.contains("routing key")).hasSize(1);
     assertThat(f.ready(origin)).isEqualTo(2);
     assertThat(f.ready(other)).isZero();
+  }
+
+  @Test
+  void userWithoutAnExchange_replaysManyKeysWithinALimitOnChannels() throws Exception {
+    f.declare(origin, "classic", Map.of("x-dead-letter-exchange", "amq.fanout"));
+    failWith(IntStream.range(0, 150).mapToObj(i -> origin + ".key" + i).toList());
+
+    try (FaultProxy proxy = FaultProxy.to(f.node.host(), f.node.port());
+        var narrow =
+            RabbitMessaging.create(
+                "amqp://replayer:replayer@" + proxy.host() + ":" + proxy.port())) {
+      proxy.delay(FaultProxy.Direction.TO_BROKER, Duration.ofMillis(4));
+      assertThat(narrow.deadLetters(dead).replay()).isEqualTo(150);
+    }
+
+    assertThat(f.ready(origin)).isEqualTo(150);
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.github.fridujo.rabbitmq.mock.MockConnectionFactory;
 import io.floatvalve.Codec;
 import io.floatvalve.Messaging;
+import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.FailureReport;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -141,6 +142,30 @@ final class OtherBrokersTest {
           eventually().until(() -> service.template().receive("orders.dead"), Objects::nonNull);
       assertThat(letter.getBody()).asString(UTF_8).isEqualTo("a");
       assertThat(calls).containsExactly("a1", "a2");
+    }
+  }
+
+  @Test
+  void deadLetterThatCameThroughAnExchange_isReplayedOnQpid() throws Exception {
+    try (var qpid = new Qpid(folder, "IGNORE");
+        var service = new ListenerService(qpid.port(), false).start()) {
+      var messaging = FailureReport.watch(service.context.getBean(RabbitMessaging.class));
+      messaging.declare("orders");
+      service.template().execute(channel -> channel.queueBind("orders", "amq.topic", "order.*"));
+      service.template().convertAndSend("amq.topic", "order.new", "a");
+      var consumer =
+          messaging
+              .consumer("orders", Codec.text())
+              .deadLetter("orders.dead")
+              .start(delivery -> delivery.deadLetter("unknown customer"));
+      eventually().until(() -> service.template().execute(c -> c.messageCount("orders.dead")) == 1);
+      consumer.close();
+
+      assertThat(messaging.deadLetters("orders.dead").replay()).isOne();
+
+      var replayed =
+          eventually().until(() -> service.template().receive("orders"), Objects::nonNull);
+      assertThat(replayed.getBody()).asString(UTF_8).isEqualTo("a");
     }
   }
 }

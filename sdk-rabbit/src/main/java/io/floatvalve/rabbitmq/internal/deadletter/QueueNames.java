@@ -17,7 +17,9 @@ import java.util.concurrent.CompletableFuture;
  */
 final class QueueNames {
   private static final int MAX_KNOWN_KEYS = 10_000;
-  private static final int MAX_CHANNELS = 32;
+
+  /** A user can have a limit on channels, which the broker tells only by closing the connection. */
+  private static final int MAX_CHANNELS = 4;
 
   private final AmqpConnection connection;
   private final int atOnce;

@@ -40,8 +40,10 @@ final class ReplayExchanges {
         connection.channelErrorOf(
             c -> {
               c.exchangeDeclare(exchange, BuiltinExchangeType.FANOUT, true, true, null);
-              // This changes nothing, but needs the same permission as publishing.
-              c.exchangeUnbind(exchange, exchange, "");
+              if (connection.version().isRabbitMq()) { // Qpid does not know this command
+                // It changes nothing, but needs the same permission as publishing.
+                c.exchangeUnbind(exchange, exchange, "");
+              }
               return c.queueBind(queue, exchange, "");
             });
     if (!error.isEmpty()) {
