@@ -1,11 +1,8 @@
 package io.floatvalve.rabbitmq.internal.deadletter;
 
-import com.rabbitmq.client.AMQP.BasicProperties;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
-import io.floatvalve.rabbitmq.internal.deadletter.ConfirmedBatch.Copy;
 import java.io.IOException;
-import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -43,8 +40,7 @@ final class MessageSizeLimit {
 
   private void probe(int bytes) throws IOException {
     try {
-      ConfirmedBatch.send(
-          connection, List.of(new Copy(0, "", new BasicProperties(), new byte[bytes])));
+      ConfirmedBatch.probe(connection, bytes);
       accepted = bytes;
     } catch (IOException e) {
       Matcher error = ERROR.matcher(BrokerErrors.describe(e));

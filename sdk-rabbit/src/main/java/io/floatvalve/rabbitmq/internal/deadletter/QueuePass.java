@@ -40,6 +40,7 @@ final class QueuePass {
   private final Deque<GetResponse> ahead = new ArrayDeque<>();
   private final List<Long> toRequeue = new ArrayList<>();
   private Channel channel;
+  private int prefetch; // of the channel
   private boolean hasRequeued;
   private boolean lastWasCounted;
   private boolean hasPriorities;
@@ -116,6 +117,7 @@ final class QueuePass {
     int count = (int) Math.min(wanted, available);
     // The broker also counts 0 if a quorum queue answers slowly, so only basic.get finds the end.
     if (count > 1) {
+      setPrefetch(count);
       Deliveries deliveries = Deliveries.receive(channel, queue, count);
       ahead.addAll(deliveries.kept());
       toRequeue.addAll(deliveries.dropped());
@@ -125,6 +127,13 @@ final class QueuePass {
     }
     fetches++;
     fetchedNanos = System.nanoTime();
+  }
+
+  private void setPrefetch(int count) throws IOException {
+    if (count != prefetch) {
+      channel.basicQos(count);
+      prefetch = count;
+    }
   }
 
   private void fetchOne() throws IOException {
@@ -204,6 +213,7 @@ final class QueuePass {
     long expected = channel.messageCount(queue) + toRequeue.size();
     release();
     channel = openChannel();
+    prefetch = 0;
     long deadline = System.nanoTime() + DeadLetterReader.TIMEOUT.toNanos();
     while (channel.messageCount(queue) < expected && deadline - System.nanoTime() > 0) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
