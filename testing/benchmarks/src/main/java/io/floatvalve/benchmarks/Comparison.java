@@ -120,7 +120,7 @@ public final class Comparison<C> {
   }
 
   /** Prints the CPU time for each message by thread name, as the mean of all rounds. */
-  void printThreads() {
+  public void printThreads() {
     for (Entry<C> each : entries) {
       Map<String, Long> nanos = new HashMap<>();
       long messages = 0;

@@ -160,12 +160,15 @@ final class Main {
         Library spring = new SpringPulsar(direct(node.serviceUrl()), false);
         Library tunedSpring = new SpringPulsar(direct(node.serviceUrl()), true);
         Library plain = Library.plain(direct(node.serviceUrl()), new Usage());
+        Library tunedPlain =
+            Library.plain(direct(node.serviceUrl()), new Usage().acknowledgeSooner());
         PulsarMessaging messaging = PulsarMessaging.create(node.serviceUrl())) {
       for (Report.Case each : Report.Case.values()) {
         Comparison<Library> comparison =
             new Comparison<Library>("Pulsar's client", plain).add("spring-pulsar", spring);
         if (each == Report.Case.CONSUME) {
           comparison.add("spring-pulsar, tuned", tunedSpring);
+          comparison.add("Pulsar's client, tuned", tunedPlain);
         }
         comparison.add("Floatvalve", new FloatvalveLibrary(messaging, new Usage()));
         Consumer<String> declare =

@@ -118,8 +118,13 @@ public final class Progress {
     }
   }
 
+  /** Returns how long the measured part has lasted. */
+  public double seconds() {
+    return (end.nanos() - begin.nanos()) / 1e9;
+  }
+
   public double messagesPerSecond() {
-    return measured * 1e9 / (end.nanos() - begin.nanos());
+    return measured / seconds();
   }
 
   /** Returns the CPU time of this process for each message. */

@@ -90,7 +90,7 @@ final class RelayCommand implements Callable<Integer> {
   static Comparison<Contestant> contestants(Broker.Kind kind) {
     boolean pulsar = kind == Broker.Kind.PULSAR;
     String plain = pulsar ? "Pulsar's client" : "amqp-client";
-    RelayTrial.Connect client = address -> Library.plain(address, new Usage());
+    RelayTrial.Connect client = address -> Library.plain(address, new Usage().acknowledgeSooner());
     RelayTrial.Connect spring =
         address ->
             pulsar ? new SpringPulsar(address, false) : SpringRabbit.forTopSpeed(address, false);

@@ -67,5 +67,8 @@ public interface Broker extends Closeable {
 
   Detour openDetour() throws IOException;
 
+  /** Frees the space of a closed queue. RabbitMQ's is deleted when it closes. */
+  default void delete(String queue) {}
+
   Queue createQueue(String name, QueueSettings settings) throws Exception;
 }

@@ -21,6 +21,13 @@ import org.jspecify.annotations.Nullable;
 /** Pulsar, whose topics its own client fills. */
 final class PulsarBroker implements Broker {
   private static final int BATCH_MESSAGES = 100;
+  private static final List<String> OPTIONS =
+      List.of(
+          "-Xmx1g",
+          "-XX:MaxDirectMemorySize=4g",
+          // The bookie frees the space of a deleted topic within seconds.
+          "-Dbookie.gcWaitTime=5000",
+          "-Dbookie.logSizeLimit=" + (64 << 20));
 
   private final PulsarNode pulsar;
   private final PulsarClient client;
@@ -28,8 +35,7 @@ final class PulsarBroker implements Broker {
   PulsarBroker(int proxies, List<String> configuration) throws IOException {
     List<String> all = new ArrayList<>(configuration);
     all.add("managedLedgerCacheEvictionTimeThresholdMillis=60000");
-    pulsar =
-        PulsarNode.startWithProxies(proxies, all, List.of("-Xmx1g", "-XX:MaxDirectMemorySize=1g"));
+    pulsar = PulsarNode.startWithProxies(proxies, all, OPTIONS);
     client = PulsarClient.builder().serviceUrl(pulsar.serviceUrl()).build();
   }
 
@@ -77,6 +83,11 @@ final class PulsarBroker implements Broker {
     Consumer<byte[]> cacheKeeper =
         client.newConsumer().topic(name).subscriptionName("cache").startPaused(true).subscribe();
     return new Topic(name, createProducer(name, settings.batching()), cacheKeeper);
+  }
+
+  @Override
+  public void delete(String queue) {
+    pulsar.rest().deleteTopic(queue);
   }
 
   /** Only sizes and flushes end a batch, so that all runs of a case receive the same batches. */

@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.apache.pulsar.client.api.Consumer;
+import org.apache.pulsar.client.api.ConsumerBuilder;
 import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.ProducerBuilder;
@@ -25,6 +26,7 @@ import org.apache.pulsar.client.api.TypedMessageBuilder;
 /** Pulsar's client. A listener passes messages to a pool of threads, unless there are workers. */
 public final class PlainPulsar implements Library {
   private static final int PIPELINED_RECEIVE_QUEUE = 5_000;
+  private static final int ACKNOWLEDGED_ENTRIES = 25;
 
   private final Usage usage;
   private final PulsarClient client;
@@ -67,11 +69,7 @@ public final class PlainPulsar implements Library {
   @Override
   public void consume(String topic, Progress progress) throws Exception {
     try (Consumer<byte[]> consumer =
-        client
-            .newConsumer()
-            .topic(topic)
-            .subscriptionName(Broker.SUBSCRIPTION)
-            .subscriptionType(SubscriptionType.Shared)
+        sharedConsumer(topic)
             .subscriptionInitialPosition(SubscriptionInitialPosition.Earliest)
             .receiverQueueSize(WINDOW)
             .subscribe()) {
@@ -112,11 +110,7 @@ public final class PlainPulsar implements Library {
 
   @Override
   public void listen(String topic, IntConsumer handler) throws IOException {
-    client
-        .newConsumer()
-        .topic(topic)
-        .subscriptionName(Broker.SUBSCRIPTION)
-        .subscriptionType(SubscriptionType.Shared)
+    sharedConsumer(topic)
         .messageListener(
             (consumer, message) -> {
               handler.accept(Payloads.numberOf(message.getData()));
@@ -152,16 +146,16 @@ public final class PlainPulsar implements Library {
             .enableBatching(usage.batchesInRelay)
             .blockIfQueueFull(true)
             .create();
-    client
-        .newConsumer()
-        .topic(from)
-        .subscriptionName(Broker.SUBSCRIPTION)
-        .subscriptionType(SubscriptionType.Shared)
+    sharedConsumer(from)
         .receiverQueueSize(PIPELINED_RECEIVE_QUEUE)
         .messageListener(
             (consumer, message) -> {
+              TypedMessageBuilder<byte[]> copy = out.newMessage().value(message.getData());
+              if (!usage.relayDelay.isZero()) {
+                copy.deliverAfter(usage.relayDelay.toMillis(), TimeUnit.MILLISECONDS);
+              }
               var unused =
-                  out.sendAsync(message.getData())
+                  copy.sendAsync()
                       .whenComplete(
                           (id, failure) -> {
                             if (failure == null) {
@@ -178,6 +172,18 @@ public final class PlainPulsar implements Library {
   @Override
   public void setPaused(boolean paused) {
     workers.get(workers.size() - 1).setPaused(paused);
+  }
+
+  private ConsumerBuilder<byte[]> sharedConsumer(String topic) {
+    ConsumerBuilder<byte[]> builder =
+        client
+            .newConsumer()
+            .topic(topic)
+            .subscriptionName(Broker.SUBSCRIPTION)
+            .subscriptionType(SubscriptionType.Shared);
+    return usage.acknowledgesSooner
+        ? builder.maxAcknowledgmentGroupSize(ACKNOWLEDGED_ENTRIES)
+        : builder;
   }
 
   private void subscribe(String topic, Handler handler, SubscriptionType type) throws IOException {

@@ -21,6 +21,8 @@ public final class Usage {
   int batchSize = 1;
   Duration batchWait = Duration.ZERO;
   boolean batchesInRelay = true;
+  boolean acknowledgesSooner;
+  Duration relayDelay = Duration.ZERO;
   int workers;
   Duration retryDelay = Duration.ZERO;
   int prefetch; // of Floatvalve and amqp-client
@@ -43,6 +45,18 @@ public final class Usage {
   /** Pulsar's client sends its own retries and dead letters without batches too. */
   public Usage withoutRelayBatches() {
     batchesInRelay = false;
+    return this;
+  }
+
+  /** Lets Pulsar delay the messages of a pipelined relay. */
+  public Usage relayDelay(Duration delay) {
+    relayDelay = delay;
+    return this;
+  }
+
+  /** Pulsar's client sends its acknowledgements after as many entries as Floatvalve does. */
+  public Usage acknowledgeSooner() {
+    acknowledgesSooner = true;
     return this;
   }
 

@@ -7,6 +7,7 @@ import io.floatvalve.benchmarks.Progress;
 import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.library.Library;
 import io.floatvalve.benchmarks.library.Payloads;
+import io.floatvalve.benchmarks.library.Usage;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,6 +18,11 @@ import java.util.function.IntSupplier;
  * consumer.
  */
 final class Failures {
+  private static final Duration DELAY = Duration.ofMillis(10);
+
+  /** Floatvalve asks Pulsar for a second more, because the broker may deliver that much early. */
+  private static final Duration DELAY_ON_PULSAR = DELAY.plusSeconds(1);
+
   private Failures() {}
 
   /** Each message fails once, and counts when its second attempt arrives. */
@@ -25,7 +31,7 @@ final class Failures {
     ConsumerBuilder<byte[]> builder = trial.consumer(trial.connect(), Codec.bytes());
     Progress progress = Progress.withoutWarmUp(trial.messages);
     builder
-        .retryDelays(Duration.ofMillis(10))
+        .retryDelays(DELAY)
         .start(
             delivery -> {
               if (delivery.attempt() == 1) {
@@ -84,7 +90,7 @@ final class Failures {
     long start = System.nanoTime();
     while (confirmed.getAsInt() < trial.messages
         && System.nanoTime() - start < Trial.LIMIT.toNanos()) {
-      Thread.sleep(1);
+      Thread.sleep(10); // Reading the metrics is too expensive to do it more often.
     }
     Trial.requireCount("confirms", trial.messages, confirmed.getAsInt());
     return trial.messages;
@@ -92,13 +98,13 @@ final class Failures {
 
   /** The plain client moves each message, and acknowledges it when the confirm arrives. */
   static Progress relay(Trial trial) throws Exception {
-    Library plain = prepareRelay(trial);
+    Library plain = prepareRelay(trial, new Usage());
     return Progress.of(() -> relayAll(trial, plain));
   }
 
   /** Like a retry, this delivers each message twice, and publishes it once. */
   static Progress relayAndRead(Trial trial) throws Exception {
-    Library plain = prepareRelay(trial);
+    Library plain = prepareRelay(trial, new Usage().relayDelay(DELAY_ON_PULSAR));
     return Progress.of(
         () -> {
           relayAll(trial, plain);
@@ -106,10 +112,10 @@ final class Failures {
         });
   }
 
-  private static Library prepareRelay(Trial trial) throws Exception {
+  private static Library prepareRelay(Trial trial, Usage usage) throws Exception {
     trial.fill();
     trial.createQueue(target(trial), Trial.QUORUM);
-    return trial.plain();
+    return trial.plain(usage);
   }
 
   private static int relayAll(Trial trial, Library plain) throws Exception {

@@ -6,8 +6,6 @@ import io.floatvalve.benchmarks.Progress;
 import io.floatvalve.benchmarks.library.FloatvalveLibrary;
 import io.floatvalve.benchmarks.library.Library;
 import java.io.IOException;
-import java.util.Collections;
-import java.util.List;
 
 /** The runs that publish to an empty queue, and count the confirms. */
 final class Publishing {
@@ -30,19 +28,6 @@ final class Publishing {
     Progress progress = trial.progress();
     library.publish(trial.queue, new byte[trial.bytes], progress);
     return progress;
-  }
-
-  static Progress all(Trial trial) throws Exception {
-    trial.createQueue(trial.queue, Trial.QUORUM);
-    Publisher<byte[]> publisher = trial.connect().publisher(trial.queue).open();
-    List<byte[]> payloads = Collections.nCopies(trial.messages, new byte[trial.bytes]);
-    List<byte[]> measured = payloads.subList(trial.messages / 4, trial.messages);
-    publisher.publishAll(payloads.subList(0, trial.messages / 4));
-    return Progress.of(
-        () -> {
-          publisher.publishAll(measured); // It throws unless all are confirmed.
-          return measured.size();
-        });
   }
 
   static Progress json(Trial trial, Codec<Order> codec) throws Exception {

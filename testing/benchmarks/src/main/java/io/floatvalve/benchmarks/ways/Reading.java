@@ -10,13 +10,13 @@ import io.floatvalve.benchmarks.Progress;
 import io.floatvalve.benchmarks.broker.QueueSettings;
 import io.floatvalve.benchmarks.broker.QueueSettings.Batching;
 import io.floatvalve.benchmarks.library.Library;
+import io.floatvalve.benchmarks.library.Usage;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.function.UnaryOperator;
 
 /** The runs that consume a backlog with a handler that only counts. */
 final class Reading {
@@ -27,6 +27,7 @@ final class Reading {
           1,
           Batching.BY_KEY);
   private static final int KEYS = 100;
+  private static final int BATCH = 100;
 
   private interface Start<T> {
     void consume(ConsumerBuilder<T> builder, Progress progress) throws Exception;
@@ -34,39 +35,44 @@ final class Reading {
 
   private Reading() {}
 
-  static Progress plain(Trial trial) throws Exception {
+  static Progress plain(Trial trial, Usage usage) throws Exception {
     trial.fill();
-    Library plain = trial.plain();
+    Library plain = trial.plain(usage);
     Progress progress = trial.progress();
     plain.consume(trial.queue, progress);
     return progress;
   }
 
-  /** Measures from the creation of the consumer, on a client that exists already. */
-  static Progress newConsumer(Trial trial, Library library) throws Exception {
+  static Progress start(Trial trial) throws Exception {
     trial.fill();
-    Progress progress = Progress.withoutWarmUp(trial.messages);
-    library.consume(trial.queue, progress);
-    return progress;
+    return measure(trial, Reading::count);
   }
 
-  static Progress start(Trial trial, UnaryOperator<ConsumerBuilder<byte[]>> settings)
-      throws Exception {
-    trial.fill();
-    return measure(trial, (builder, progress) -> count(settings.apply(builder), progress));
-  }
-
+  /** No limit is ever reached, so the run shows what checking them costs. */
   static Progress guarded(Trial trial) throws Exception {
-    return start(
-        trial, builder -> builder.handlerTimeout(Trial.LIMIT).backOffOn(Outages.database()));
+    trial.fill();
+    return measure(
+        trial,
+        (builder, progress) ->
+            count(
+                builder
+                    .handlerTimeout(Trial.LIMIT)
+                    .backOffOn(Outages.database())
+                    .rateLimit(RateLimit.messagesPerSecond(10_000_000)),
+                progress));
   }
 
-  /** The limit is never reached, so the run shows what checking it costs. */
-  static Progress rateLimited(Trial trial) throws Exception {
-    return start(trial, builder -> builder.rateLimit(RateLimit.messagesPerSecond(10_000_000)));
+  static Progress withCompleteStages(Trial trial) throws Exception {
+    trial.fill();
+    return measure(
+        trial,
+        (builder, progress) ->
+            builder.startNonBlocking(
+                delivery ->
+                    CompletableFuture.runAsync(() -> progress.countMessage(0), Runnable::run)));
   }
 
-  static Progress nonBlocking(Trial trial) throws Exception {
+  static Progress onAnotherThread(Trial trial) throws Exception {
     trial.fill();
     ExecutorService other = Executors.newSingleThreadExecutor();
     trial.closeLater(other::shutdown);
@@ -83,7 +89,7 @@ final class Reading {
         trial,
         (builder, progress) ->
             builder.startBatch(
-                groupSize(trial),
+                BATCH,
                 Duration.ofMillis(5),
                 batch -> batch.forEach(delivery -> progress.countMessage(0))));
   }
@@ -101,11 +107,6 @@ final class Reading {
         });
   }
 
-  static Progress ordered(Trial trial) throws Exception {
-    fillWithKeys(trial);
-    return measure(trial, (builder, progress) -> count(builder.ordered(), progress));
-  }
-
   static Progress orderedByKey(Trial trial) throws Exception {
     fillWithKeys(trial);
     return measure(trial, (builder, progress) -> count(builder.orderedBy(Message::key), progress));
@@ -113,23 +114,12 @@ final class Reading {
 
   /** Neighbours share a key, so that Pulsar's batches are as large as those of the baseline. */
   private static void fillWithKeys(Trial trial) throws Exception {
-    trial.fill(
-        SINGLE_ACTIVE, number -> "key-" + (number / groupSize(trial) % KEYS), trial::payload);
-  }
-
-  /** Returns 100, or less in a short run, whose time a single batch would distort. */
-  private static int groupSize(Trial trial) {
-    return Math.max(1, Math.min(100, trial.messages / 20));
+    trial.fill(SINGLE_ACTIVE, number -> "key-" + (number / BATCH % KEYS), trial::payload);
   }
 
   static Progress observed(Trial trial) throws Exception {
     trial.fill();
     return measure(trial, trial.consumer(trial.connectObserved(), Codec.bytes()), Reading::count);
-  }
-
-  static Progress json(Trial trial, Codec<Order> codec) throws Exception {
-    trial.fillWithJson();
-    return measure(trial, trial.consumer(trial.connect(), codec), Reading::count);
   }
 
   private static <T> void count(ConsumerBuilder<T> builder, Progress progress) {

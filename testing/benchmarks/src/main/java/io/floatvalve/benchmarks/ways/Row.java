@@ -6,42 +6,37 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
-import java.util.random.RandomGenerator;
 
 /** A way with the load under which it is measured. */
 record Row(Way way, Load load) {
   enum Setting {
     SMALL(100, Duration.ZERO),
-    LARGE(200_000, Duration.ZERO),
+    LARGE(30_000, Duration.ZERO),
     FAR(100, Duration.ofMillis(20));
 
-    final int bytes;
+    private final int bytes;
     final Duration roundTrip;
 
     Setting(int bytes, Duration roundTrip) {
       this.bytes = bytes;
       this.roundTrip = roundTrip;
     }
+
+    /** A seed other than 0 changes the size by up to a quarter. */
+    int bytes(long seed) {
+      return (int) (bytes * (seed == 0 ? 1 : new SplittableRandom(seed).nextDouble(0.75, 1.25)));
+    }
   }
 
-  record Load(Broker.Kind broker, Setting setting, int messages, int bytes) {}
+  record Load(Broker.Kind broker, Setting setting, int bytes) {}
 
-  /** Enough for a warm-up and a measured part. */
-  private static final int FEWEST_MESSAGES = 8;
-
-  /** Returns all rows. A seed other than 0 changes the sizes and counts by up to a quarter. */
-  static List<Row> all(long seed, double scale) {
-    RandomGenerator random = new SplittableRandom(seed);
+  static List<Row> all(long seed) {
     List<Row> rows = new ArrayList<>();
-    for (Broker.Kind broker : Broker.Kind.values()) {
-      for (Setting setting : Setting.values()) {
-        int bytes = (int) (setting.bytes * (seed == 0 ? 1 : random.nextDouble(0.75, 1.25)));
-        double factor = scale * (seed == 0 ? 1 : random.nextDouble(0.75, 1.25));
+    for (Setting setting : Setting.values()) {
+      for (Broker.Kind broker : Broker.Kind.values()) {
         for (Way way : Ways.ALL) {
-          Way.Counts counts = way.counts().get(broker);
-          if (counts != null && counts.of(setting) > 0) {
-            int messages = Math.max(FEWEST_MESSAGES, (int) (counts.of(setting) * factor));
-            rows.add(new Row(way, new Load(broker, setting, messages, bytes)));
+          if (way.brokers().contains(broker) && way.settings().contains(setting)) {
+            rows.add(new Row(way, new Load(broker, setting, setting.bytes(seed))));
           }
         }
       }

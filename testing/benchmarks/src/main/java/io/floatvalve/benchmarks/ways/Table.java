@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The results, with one line for each way and broker, and one column for each setting. */
 final class Table {
@@ -17,7 +18,7 @@ final class Table {
       ratio with its range. The noise is the largest difference between two runs of the baseline \
       in one round.
 
-      | way | broker | baseline | small | large | small, 20 ms away |
+      | way | broker | baseline | %,d bytes | %,d bytes | %,d bytes, 20 ms away |
       | --- | --- | --- | --- | --- | --- |
       """;
 
@@ -51,8 +52,9 @@ final class Table {
     return cell;
   }
 
-  String markdown() {
-    StringBuilder text = new StringBuilder(HEAD);
+  String markdown(long seed) {
+    Object[] sizes = Stream.of(Row.Setting.values()).map(each -> each.bytes(seed)).toArray();
+    StringBuilder text = new StringBuilder(String.format(Locale.ROOT, HEAD, sizes));
     lines.forEach(
         (line, cells) -> {
           StringJoiner columns = new StringJoiner(" | ", "| ", " |\n");

@@ -17,6 +17,7 @@ import io.floatvalve.opentelemetry.TracingInterceptor;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.propagation.ContextPropagators;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
@@ -40,6 +41,7 @@ final class Trial implements AutoCloseable {
       new QueueSettings(Map.of("x-queue-type", "classic"), 1, Batching.IN_ORDER);
   static final Duration LIMIT = Duration.ofMinutes(2);
 
+  private static final int MAX_UNCONFIRMED = 100_000;
   private static final AtomicInteger RUNS = new AtomicInteger();
 
   final String queue = "ways-" + RUNS.incrementAndGet();
@@ -51,9 +53,9 @@ final class Trial implements AutoCloseable {
   private final Broker.@Nullable Detour detour;
   private final Deque<AutoCloseable> resources = new ConcurrentLinkedDeque<>();
 
-  private Trial(Broker broker, Row.Load load) throws IOException {
+  private Trial(Broker broker, Row.Load load, int messages) throws IOException {
     this.broker = broker;
-    messages = load.messages();
+    this.messages = messages;
     bytes = load.bytes();
     letters = new byte[bytes];
     SplittableRandom random = new SplittableRandom(bytes);
@@ -69,8 +71,8 @@ final class Trial implements AutoCloseable {
   }
 
   /** Uses another thread, because a plain client waits for ever if a message is missing. */
-  static Progress run(Broker broker, Row.Load load, Way.Run run) throws Exception {
-    try (Trial trial = new Trial(broker, load)) {
+  static Progress run(Broker broker, Row.Load load, int messages, Way.Run run) throws Exception {
+    try (Trial trial = new Trial(broker, load, messages)) {
       FutureTask<Progress> task = new FutureTask<>(() -> run.on(trial));
       new Thread(task, "benchmark").start();
       return task.get(LIMIT.plusSeconds(10).toSeconds(), TimeUnit.SECONDS);
@@ -83,7 +85,9 @@ final class Trial implements AutoCloseable {
   }
 
   Broker.Queue createQueue(String name, QueueSettings settings) throws Exception {
-    return closeLater(broker.createQueue(name, settings));
+    Broker.Queue created = closeLater(broker.createQueue(name, settings));
+    resources.addLast(() -> broker.delete(name));
+    return created;
   }
 
   /** Creates the queue with a backlog of numbered messages. */
@@ -107,6 +111,9 @@ final class Trial implements AutoCloseable {
     Broker.Queue backlog = createQueue(queue, settings);
     for (int number = 0; number < messages; number++) {
       backlog.publish(keys.keyOf(number), payloads.apply(number));
+      if ((number + 1) % MAX_UNCONFIRMED == 0) {
+        backlog.awaitConfirms();
+      }
     }
     backlog.awaitConfirms();
     return backlog;
@@ -123,14 +130,20 @@ final class Trial implements AutoCloseable {
   }
 
   Library plain() throws Exception {
-    Library plain = Library.plain(address, usage().blockIfQueueFull(true).withoutRelayBatches());
-    // Pulsar's client idles for two seconds when it closes.
-    resources.push(address.isPulsar() ? () -> closeSoon(plain) : plain);
-    return plain;
+    return plain(usage());
   }
 
-  private static void closeSoon(Library library) {
-    Threads.start(library::close).completeOnTimeout(null, 20, TimeUnit.MILLISECONDS).join();
+  Library plain(Usage usage) throws Exception {
+    Library plain = Library.plain(address, usage.blockIfQueueFull(true).withoutRelayBatches());
+    return address.isPulsar() ? closeWithoutWaiting(plain) : closeLater(plain);
+  }
+
+  /** For Pulsar's client, which idles for two seconds when it closes. */
+  <T extends AutoCloseable> T closeWithoutWaiting(T client) {
+    resources.push(
+        () ->
+            Threads.start(client::close).completeOnTimeout(null, 20, TimeUnit.MILLISECONDS).join());
+    return client;
   }
 
   Library floatvalve() {
@@ -149,10 +162,7 @@ final class Trial implements AutoCloseable {
 
   /** Connects with Micrometer's meters, and records a span for each message, but exports none. */
   Messaging connectObserved() {
-    var propagators = ContextPropagators.create(W3CTraceContextPropagator.getInstance());
-    var tracing =
-        new TracingInterceptor(
-            closeLater(OpenTelemetrySdk.builder().setPropagators(propagators).build()));
+    var tracing = new TracingInterceptor(telemetry());
     Messaging messaging =
         closeLater(
             address.isPulsar()
@@ -164,6 +174,11 @@ final class Trial implements AutoCloseable {
                 : RabbitMessaging.builder().uri(address.url()).interceptor(tracing).build());
     closeLater(new FloatvalveMetrics(messaging)).bindTo(new SimpleMeterRegistry());
     return messaging;
+  }
+
+  OpenTelemetry telemetry() {
+    var propagators = ContextPropagators.create(W3CTraceContextPropagator.getInstance());
+    return closeLater(OpenTelemetrySdk.builder().setPropagators(propagators).build());
   }
 
   <T> ConsumerBuilder<T> consumer(Messaging messaging, Codec<T> codec) {

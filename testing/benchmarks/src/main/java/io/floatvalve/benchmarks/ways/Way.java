@@ -2,15 +2,11 @@ package io.floatvalve.benchmarks.ways;
 
 import io.floatvalve.benchmarks.Progress;
 import io.floatvalve.benchmarks.broker.Broker;
-import java.util.EnumMap;
-import java.util.Map;
+import java.util.Set;
 
-/**
- * One way to use Floatvalve, and what it is compared with.
- *
- * @param counts the usual number of messages in a run, for each broker that has this way
- */
-record Way(String name, Run run, Baseline baseline, Map<Broker.Kind, Counts> counts) {
+/** One way to use Floatvalve, what it is compared with, and where it is measured. */
+record Way(
+    String name, Run run, Baseline baseline, Set<Broker.Kind> brokers, Set<Row.Setting> settings) {
   /** Prepares a trial, measures it, and throws if messages are missing. */
   interface Run {
     Progress on(Trial trial) throws Exception;
@@ -18,26 +14,16 @@ record Way(String name, Run run, Baseline baseline, Map<Broker.Kind, Counts> cou
 
   record Baseline(String title, Run run) {}
 
-  /** The number of messages in each {@link Row.Setting}. With 0, there is no such row. */
-  record Counts(int small, int large, int far) {
-    int of(Row.Setting setting) {
-      return switch (setting) {
-        case SMALL -> small;
-        case LARGE -> large;
-        case FAR -> far;
-      };
-    }
+  /** Creates a way that is measured on both brokers, with small messages. */
+  Way(String name, Run run, Baseline baseline) {
+    this(name, run, baseline, Set.of(Broker.Kind.values()), Set.of(Row.Setting.SMALL));
   }
 
-  Way onlyNearby() {
-    Map<Broker.Kind, Counts> nearby = new EnumMap<>(counts);
-    nearby.replaceAll((broker, usual) -> new Counts(usual.small, usual.large, 0));
-    return new Way(name, run, baseline, nearby);
+  Way in(Row.Setting... chosen) {
+    return new Way(name, run, baseline, brokers, Set.of(chosen));
   }
 
-  Way onlyOnRabbit() {
-    Map<Broker.Kind, Counts> rabbit = new EnumMap<>(counts);
-    rabbit.remove(Broker.Kind.PULSAR);
-    return new Way(name, run, baseline, rabbit);
+  Way onlyOn(Broker.Kind broker) {
+    return new Way(name, run, baseline, Set.of(broker), settings);
   }
 }

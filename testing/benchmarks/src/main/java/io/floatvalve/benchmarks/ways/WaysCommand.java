@@ -17,6 +17,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -30,28 +31,31 @@ import picocli.CommandLine.Parameters;
     name = "ways",
     description = {
       "Measures each way to use Floatvalve, beside a peer or a baseline.",
-      "Here, the default of --rounds is 3, and --scale sets the number of messages."
+      "Here, the default of --rounds is 3."
     },
     mixinStandardHelpOptions = true,
     showDefaultValues = true)
 public final class WaysCommand implements Callable<Integer> {
-  /** Rows with the same baseline and load take turns together, and share the baseline's runs. */
-  private record Group(Way.Baseline baseline, Row.Load load) {}
-
-  private record Contestant(Way.Run run, Row.Load load) {}
+  /**
+   * The cache holds the largest backlog. The usual tick of a second would decide when a run with
+   * retries ends.
+   */
+  private static final List<String> PULSAR_SETTINGS =
+      List.of("managedLedgerCacheSizeMB=3000", "delayedDeliveryTickTimeMillis=10");
 
   @Parameters(paramLabel = "ROW", description = "Runs only the rows whose names contain this text.")
   private List<String> names = new ArrayList<>();
 
-  @Option(
-      names = "--seed",
-      description = "Changes the sizes and counts by up to a quarter, unless it is 0.")
+  @Option(names = "--seed", description = "Changes the sizes by up to a quarter, unless it is 0.")
   private long seed;
 
-  @Option(names = "--scale", description = "Multiplies the number of messages in each run.")
-  private double scale = 1;
+  @Option(names = "--seconds", description = "The shortest time that a run is measured.")
+  private double seconds = 2;
 
-  @Option(names = "--list", description = "Only prints the rows, with their counts and sizes.")
+  @Option(names = "--threads", description = "Also prints the CPU time of each thread.")
+  private boolean threads;
+
+  @Option(names = "--list", description = "Only prints the rows, with their sizes.")
   private boolean list;
 
   @Option(names = "--write", description = "Writes the results into docs/benchmarks.md.")
@@ -68,21 +72,20 @@ public final class WaysCommand implements Callable<Integer> {
     List<Row> rows = selectRows(rounds);
     if (list) {
       for (Row row : rows) {
-        Row.Load load = row.load();
-        System.out.printf("%-36s %7d of %6d bytes%n", row.name(), load.messages(), load.bytes());
+        System.out.printf("%-36s %6d bytes%n", row.name(), row.load().bytes());
       }
       return 0;
     }
-    for (Broker.Kind kind : Broker.Kind.values()) {
-      try (Brokers brokers = new Brokers(2, List.of("managedLedgerCacheSizeMB=200"))) {
-        for (List<Row> group : groups(rows, kind)) {
-          measure(brokers.get(kind), group, rounds);
+    for (List<Row> ofBroker : groups(rows, row -> row.load().broker())) {
+      try (Brokers brokers = new Brokers(2, PULSAR_SETTINGS)) {
+        for (List<Row> group : groups(ofBroker, row -> List.of(row.way().baseline(), row.load()))) {
+          measure(brokers.get(group.get(0).load().broker()), group, rounds);
         }
       }
     }
     String results =
-        "Rounds: %d. Seed: %d. Scale: %s. Java: %d.\n\n%s"
-            .formatted(rounds, seed, scale, Runtime.version().feature(), table.markdown());
+        "Rounds: %d, with runs of at least %s s. Seed: %d. Java: %d.\n\n%s"
+            .formatted(rounds, seconds, seed, Runtime.version().feature(), table.markdown(seed));
     System.out.print(results);
     if (write) {
       new ResultsSection("ways").replace(Path.of("docs/benchmarks.md"), results);
@@ -92,41 +95,39 @@ public final class WaysCommand implements Callable<Integer> {
 
   private List<Row> selectRows(int rounds) {
     CommandLine line = spec.commandLine();
-    if (rounds < 1 || !(scale > 0)) {
-      throw new ParameterException(line, "--rounds and --scale must be above 0");
+    if (rounds < 1 || !(seconds > 0)) {
+      throw new ParameterException(line, "--rounds and --seconds must be above 0");
     }
     if (write && !names.isEmpty()) {
       throw new ParameterException(line, "--write needs the whole run. Leave out the rows.");
     }
     try {
-      return Row.select(Row.all(seed, scale), names);
+      return Row.select(Row.all(seed), names);
     } catch (IllegalArgumentException e) {
       throw new ParameterException(line, e.getMessage(), e);
     }
   }
 
-  private static Collection<List<Row>> groups(List<Row> rows, Broker.Kind kind) {
+  private static Collection<List<Row>> groups(List<Row> rows, Function<Row, Object> key) {
     return rows.stream()
-        .filter(row -> row.load().broker() == kind)
-        .collect(
-            Collectors.groupingBy(
-                row -> new Group(row.way().baseline(), row.load()),
-                LinkedHashMap::new,
-                Collectors.toList()))
+        .collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()))
         .values();
   }
 
+  private Contestant contestant(Broker broker, Row.Load load, Way.Run run) {
+    return new Contestant(messages -> Trial.run(broker, load, messages, run), seconds);
+  }
+
+  /** The rows of a group take turns, and share the runs of their baseline. */
   private void measure(Broker broker, List<Row> group, int rounds) throws Exception {
-    Row first = group.get(0);
-    var comparison =
-        new Comparison<>("baseline", new Contestant(first.way().baseline().run(), first.load()));
+    Row.Load load = group.get(0).load();
+    Way.Run baseline = group.get(0).way().baseline().run();
+    var comparison = new Comparison<>("baseline", contestant(broker, load, baseline));
     try {
       for (Row row : group) {
-        comparison.add(row.name(), new Contestant(row.way().run(), row.load()));
+        comparison.add(row.name(), contestant(broker, load, row.way().run()));
       }
-      // In a whole run, the rows with small messages have warmed up the same code.
-      boolean warmsUp = !names.isEmpty() || first.load().setting() == Row.Setting.SMALL;
-      comparison.measureClients(rounds, warmsUp, each -> Trial.run(broker, each.load, each.run));
+      comparison.measureClients(rounds, false, Contestant::measure);
     } catch (ExecutionException | TimeoutException e) {
       throw new IOException(
           "A run of " + group.stream().map(Row::name).toList() + " has failed", e);
@@ -136,11 +137,14 @@ public final class WaysCommand implements Callable<Integer> {
         comparison.entries().stream()
             .map(entry -> comparison.figure(entry, Progress::messagesPerSecond))
             .toList();
-    long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
+    long elapsed = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
     for (int i = 0; i < group.size(); i++) {
       Row row = group.get(i);
       String cell = table.add(row, figures.get(i + 2), figures.get(0), figures.get(1));
-      System.err.printf("%2d:%02d  %-36s %s%n", seconds / 60, seconds % 60, row.name(), cell);
+      System.err.printf("%2d:%02d  %-36s %s%n", elapsed / 60, elapsed % 60, row.name(), cell);
+    }
+    if (threads) {
+      comparison.printThreads();
     }
   }
 }
