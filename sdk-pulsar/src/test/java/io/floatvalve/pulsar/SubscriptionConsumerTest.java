@@ -7,7 +7,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.toCollection;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.floatvalve.internal.spi.Observation;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.Received;
@@ -146,7 +145,7 @@ final class SubscriptionConsumerTest {
         link.ack(each);
       }
       assertThat(fixture.tap.permitsGranted()).isEqualTo(200);
-      assertThat(unsentPermits(link)).isZero();
+      assertThat(link.observe().unsent()).isZero();
 
       for (Received each : fixture.receive(link, 310)) {
         link.ack(each);
@@ -154,12 +153,6 @@ final class SubscriptionConsumerTest {
       assertThat(fixture.tap.messagesSent()).isEqualTo(500);
       assertThat(fixture.tap.permitsGranted()).isLessThanOrEqualTo(510);
     }
-  }
-
-  /** Returns the permits that the broker does not know yet; negative after a lower prefetch. */
-  private static int unsentPermits(ReceiveLink link) {
-    Observation seen = link.observe();
-    return seen.prefetch() - seen.unusedPrefetch() - seen.waiting();
   }
 
   @Test
@@ -177,7 +170,7 @@ final class SubscriptionConsumerTest {
       fixture.send(topic, 0, 100);
       eventually().until(() -> link.observe().prefetch() == 5);
       assertThat(fixture.receive(link, 100)).hasSize(100);
-      eventually().until(() -> unsentPermits(link) >= 0);
+      eventually().until(() -> link.observe().unsent() >= 0);
       assertThat(fixture.tap.permitsGranted()).isLessThanOrEqualTo(105);
     }
   }

@@ -430,6 +430,7 @@ public final class FakeConsumeBroker implements Broker {
             hideWaitingFromTimer ? 0 : waiting.size(),
             waitingBytes,
             prefetch - waiting.size(),
+            0,
             received,
             unreadable,
             -1);
