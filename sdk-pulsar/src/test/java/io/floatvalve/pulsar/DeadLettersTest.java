@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.DeadLetterPolicy;
 import org.apache.pulsar.client.api.SubscriptionType;
@@ -105,6 +106,28 @@ final class DeadLettersTest {
 
       assertThat(BrokerFixture.backlog(node, topic + "-s-RETRY")).isEqualTo(200);
       assertThat(letters.forEach(each -> {})).isZero();
+    }
+  }
+
+  @Test
+  void deletionThatLosesItsConnection_leavesNothingThatItHasCounted(PulsarNode node)
+      throws Exception {
+    SubscriptionKeeper.create(BrokerFixture.pulsarClient(node), dead, "s").get();
+    BrokerFixture.send(node, dead, 0, 20);
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      var seen = new AtomicInteger();
+      var letters = messaging.deadLetters(dead).subscription("s");
+
+      long deleted =
+          letters.delete(
+              each -> {
+                if (seen.incrementAndGet() == 20) {
+                  node.rest().unloadTopic(dead);
+                }
+              });
+
+      assertThat(deleted).isEqualTo(20);
+      eventually().until(() -> BrokerFixture.backlog(node, dead) == 0);
     }
   }
 
