@@ -47,6 +47,9 @@ final class IntervalTimes {
   Span span(String first, String second) {
     double start = seconds(first);
     double length = seconds(second);
+    if (length > YEAR_SECONDS) {
+      throw new IllegalArgumentException("the second number must be a length, not an end time");
+    }
     // As in HdrHistogram's tools, a time more than a year before the start is relative to it.
     if (Double.isNaN(baseTime)) {
       baseTime = start < startTime - YEAR_SECONDS ? startTime : 0;

@@ -22,9 +22,8 @@ import java.util.regex.Pattern;
  * Reads the logs of one run into a {@link Recording}. It leaves out the intervals that {@code
  * --tag}, {@code --from} and {@code --to} exclude, and warns if one log seems to duplicate another.
  *
- * <p>The logs of other tools may have decimal commas, end times instead of interval lengths, or
- * times in milliseconds. A percentile distribution ({@code .hgrm}) cannot be read, and gzip is the
- * only compression that can.
+ * <p>A percentile distribution ({@code .hgrm}) cannot be read, and gzip is the only compression
+ * that can.
  *
  * <p>An interval is selected if it overlaps the time between {@code --from} and {@code --to}. The
  * histograms of excluded intervals are not checked for damage.

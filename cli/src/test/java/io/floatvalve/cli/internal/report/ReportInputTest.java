@@ -130,11 +130,12 @@ final class ReportInputTest {
   }
 
   @Test
-  void decimalCommasAndMilliseconds_areRefused() throws IOException {
+  void decimalCommasMillisecondsAndEndTimes_areRefused() throws IOException {
     String commas = line(TAG, 0.5, 2.5, 1, 7).replaceAll("(\\d)\\.(\\d)", "$1,$2");
     String millis = line(TAG, START * 1e3, 1_000, 1, 7);
+    String endTime = line(TAG, START, START + 10, 1, 7);
 
-    for (String text : List.of(commas, millis)) {
+    for (String text : List.of(commas, millis, endTime)) {
       assertThat(logs.report(logs.file("a.hlog", text)).err())
           .contains("a.hlog, line 1: not an interval", "with times in seconds");
     }
