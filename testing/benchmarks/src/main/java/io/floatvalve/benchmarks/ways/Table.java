@@ -8,7 +8,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /** The results, with one line for each way and broker, and one column for each setting. */
 final class Table {
@@ -18,8 +17,6 @@ final class Table {
       ratio with its range. The noise is the largest difference between two runs of the baseline \
       in one round.
 
-      | way | broker | baseline | %,d bytes | %,d bytes | %,d bytes, 20 ms away |
-      | --- | --- | --- | --- | --- | --- |
       """;
 
   private record Line(Way way, Broker.Kind broker) {}
@@ -53,8 +50,15 @@ final class Table {
   }
 
   String markdown(long seed) {
-    Object[] sizes = Stream.of(Row.Setting.values()).map(each -> each.bytes(seed)).toArray();
-    StringBuilder text = new StringBuilder(String.format(Locale.ROOT, HEAD, sizes));
+    StringBuilder text = new StringBuilder(HEAD);
+    text.append(
+        String.format(
+            Locale.ROOT,
+            "| way | broker | baseline | %,d bytes | %,d bytes | %,d bytes, 20 ms away |\n",
+            Row.Setting.SMALL.bytes(seed),
+            Row.Setting.LARGE.bytes(seed),
+            Row.Setting.FAR.bytes(seed)));
+    text.append("| --- | --- | --- | --- | --- | --- |\n");
     lines.forEach(
         (line, cells) -> {
           StringJoiner columns = new StringJoiner(" | ", "| ", " |\n");
