@@ -140,7 +140,7 @@ final class DelayedMessagesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"single", "batch", "fixed prefetch", "pull", "by key"})
+  @ValueSource(strings = {"single", "batch", "fixed prefetch", "pull"})
   void equalDelays_keepTheirOrder(String how) throws Exception {
     List<String> texts = IntStream.range(0, 2_000).mapToObj(Integer::toString).toList();
     try (var messaging = messaging(node)) {
@@ -153,7 +153,6 @@ final class DelayedMessagesTest {
         case "single" -> consumer.start(this::record);
         case "batch" ->
             consumer.startBatch(50, Duration.ofMillis(10), batch -> batch.forEach(this::record));
-        case "by key" -> consumer(messaging).orderedBy(Message::key).start(this::record);
         case "fixed prefetch" -> consumer.prefetch(1).start(this::record);
         default -> {
           var pulled = consumer.pull();
@@ -168,6 +167,35 @@ final class DelayedMessagesTest {
       eventually().until(() -> backlog(node, topic) == 1 && handled.size() >= texts.size());
       assertThat(handled).containsExactlyElementsOf(texts);
     }
+  }
+
+  /** The broker must read them before their last second, or it swaps them for each client. */
+  @Test
+  void equalDelays_keepTheOrderOfTheirKey() {
+    List<String> texts = IntStream.range(0, 2_000).mapToObj(Integer::toString).toList();
+    try (var messaging = messaging(node)) {
+      var publisher = publisher(messaging);
+      consumer(messaging).orderedBy(Message::key).start(this::record);
+      publish(publisher, "late", LONG);
+
+      for (int from = 0; from < texts.size(); from += 100) {
+        texts.subList(from, from + 100).forEach(each -> publish(publisher, each, SHORT));
+        awaitReadByTheBroker(publisher, from + 100);
+      }
+
+      eventually().until(() -> backlog(node, topic) == 1 && handled.size() >= texts.size());
+      assertThat(handled).containsExactlyElementsOf(texts);
+    }
+  }
+
+  private void awaitReadByTheBroker(Publisher<String> publisher, int messages) {
+    assertThat(publisher.flush(BrokerFixture.TIMEOUT)).isTrue();
+    eventually()
+        .until(
+            () ->
+                node.rest().topicStats(topic).number("subscriptions", "s", "msgDelayed")
+                        + handled.size()
+                    > messages);
   }
 
   @Test
