@@ -18,8 +18,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * message would keep pausing.
  *
  * <p>At a quarter of the heap, further messages are rejected, also those of callers that cannot
- * wait. That ceiling counts only memory that is certainly in use, and so no confirmed payload.
- * After one caller has waited there in vain, the next ones do not wait until a callback has ended.
+ * wait. That ceiling counts only memory that is certainly in use, and so no confirmed payload. Once
+ * a caller has timed out there, the next ones are rejected at once, until a callback ends.
  * Otherwise a job that holds their lock would need a whole timeout for each message.
  *
  * <p>The owner must call {@link #add} and {@link #remove} under one lock. The rest needs none.

@@ -57,7 +57,7 @@ final class Stages {
     return unconfirmed.isEmpty() ? null : new PublishException(unconfirmed);
   }
 
-  /** Takes the result of {@link HandlerCall#runBlocking} in an ordered consumer. */
+  /** Throws the failure in the result of an ordered {@link HandlerCall#runBlocking}, if any. */
   static void throwIfFailed(CompletionStage<?> complete) throws Exception {
     if (complete != DeliveryHandler.DONE) {
       throw (Exception) complete.handle((value, failure) -> failure).toCompletableFuture().join();
