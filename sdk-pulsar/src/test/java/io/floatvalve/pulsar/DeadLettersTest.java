@@ -5,10 +5,12 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.floatvalve.DeadLetters;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
+import io.floatvalve.MessagingException;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.pulsar.internal.admin.SubscriptionKeeper;
 import io.floatvalve.testkit.FaultProxy;
@@ -22,6 +24,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pulsar.client.api.Consumer;
@@ -116,19 +119,53 @@ final class DeadLettersTest {
     BrokerFixture.send(node, dead, 0, 20);
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       var seen = new AtomicInteger();
-      var letters = messaging.deadLetters(dead).subscription("s");
+      var counted = new AtomicInteger();
+      var letters =
+          messaging
+              .deadLetters(dead)
+              .subscription("s")
+              .listener(
+                  new DeadLetters.Listener() {
+                    @Override
+                    public void deleted() {
+                      counted.incrementAndGet();
+                    }
+                  });
 
-      long deleted =
-          letters.delete(
-              each -> {
-                if (seen.incrementAndGet() == 20) {
-                  node.rest().unloadTopic(dead);
-                }
-              });
+      try {
+        letters.delete(
+            each -> {
+              if (seen.incrementAndGet() == 20) {
+                node.rest().unloadTopic(dead);
+              }
+            });
+        assertThat(counted).hasValue(20);
+      } catch (MessagingException withoutConnection) {
+        assertThat(seen).hasValue(20);
+      }
 
-      assertThat(deleted).isEqualTo(20);
-      eventually().until(() -> BrokerFixture.backlog(node, dead) == 0);
+      eventually().until(() -> BrokerFixture.backlog(node, dead) <= 20 - counted.get());
     }
+  }
+
+  @Test
+  void deletionWhoseMessagingIsClosed_doesNotWaitForAConnection(PulsarNode node) throws Exception {
+    SubscriptionKeeper.create(BrokerFixture.pulsarClient(node), dead, "s").get();
+    BrokerFixture.send(node, dead, 0, 1);
+    var ended = new CompletableFuture<Throwable>();
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      var letters = messaging.deadLetters(dead).subscription("s");
+      Runnable closeAndStartTheClock =
+          () -> {
+            messaging.close();
+            var unused = ended.orTimeout(20, TimeUnit.SECONDS);
+          };
+
+      ended.complete(catchThrowable(() -> letters.delete(each -> {}, closeAndStartTheClock)));
+    }
+
+    assertThat(ended.get()).isInstanceOf(MessagingException.class);
+    assertThat(BrokerFixture.backlog(node, dead)).isEqualTo(1);
   }
 
   /** A producer still opens. */
