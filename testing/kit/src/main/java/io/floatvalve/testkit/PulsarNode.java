@@ -538,6 +538,9 @@ public final class PulsarNode implements AutoCloseable {
         List.of(
             "-Xmx384m",
             "-XX:MaxDirectMemorySize=256m",
+            // Without DEFAULT_DISPATCH, each read from the cache starts the next one recursively,
+            // until the consumer has no permits. A stack overflow leaves some messages unsent.
+            "-Xss16m",
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
             "-XX:+IgnoreUnrecognizedVMOptions",
