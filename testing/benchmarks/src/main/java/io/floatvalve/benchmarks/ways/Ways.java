@@ -72,7 +72,9 @@ final class Ways {
             "plain client, tuned", trial -> Reading.plain(trial, new Usage().acknowledgeSooner()));
     Baseline ours = new Baseline("`start`", Reading::start);
     return List.of(
-        new Way("start", Reading::start, plain).in(SMALL, LARGE),
+        new Way("start", Reading::start, plain).in(SMALL, LARGE).onlyOn(RABBIT),
+        // Two seconds of large messages are gigabytes, and such a run on Pulsar can time out.
+        new Way("start", Reading::start, plain).onlyOn(PULSAR),
         new Way("start-beside-tuned", Reading::start, tuned).onlyOn(PULSAR),
         new Way("non-blocking", Reading::onAnotherThread, ours).onlyOn(PULSAR),
         new Way("non-blocking-done", Reading::withCompleteStages, ours).onlyOn(PULSAR),

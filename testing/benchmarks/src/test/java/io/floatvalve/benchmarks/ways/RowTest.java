@@ -25,9 +25,9 @@ class RowTest {
   @Test
   void texts_selectEachMatchingRowOnce() {
     assertThat(
-            Row.select(USUAL, List.of("replay-rabbit", "replay-rabbit-far", "start-pulsar-large")))
+            Row.select(USUAL, List.of("replay-rabbit", "replay-rabbit-far", "start-rabbit-large")))
         .extracting(Row::name)
-        .containsExactly("replay-rabbit-small", "start-pulsar-large", "replay-rabbit-far");
+        .containsExactly("replay-rabbit-small", "start-rabbit-large", "replay-rabbit-far");
     assertThat(Row.select(USUAL, List.of())).isEqualTo(USUAL);
   }
 
