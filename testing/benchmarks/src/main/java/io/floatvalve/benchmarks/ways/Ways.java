@@ -73,7 +73,7 @@ final class Ways {
     Baseline ours = new Baseline("`start`", Reading::start);
     return List.of(
         new Way("start", Reading::start, plain).in(SMALL, LARGE).onlyOn(RABBIT),
-        // Two seconds of large messages are gigabytes, and such a run on Pulsar can time out.
+        // Two seconds of large messages are gigabytes, and filling Pulsar with them times out.
         new Way("start", Reading::start, plain).onlyOn(PULSAR),
         new Way("start-beside-tuned", Reading::start, tuned).onlyOn(PULSAR),
         new Way("non-blocking", Reading::onAnotherThread, ours).onlyOn(PULSAR),
