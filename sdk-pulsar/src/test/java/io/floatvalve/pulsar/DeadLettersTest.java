@@ -155,9 +155,10 @@ final class DeadLettersTest {
     var ended = new CompletableFuture<Throwable>();
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       var letters = messaging.deadLetters(dead).subscription("s");
+      Runnable close = messaging::close;
       Runnable closeAndStartTheClock =
           () -> {
-            messaging.close();
+            close.run();
             var unused = ended.orTimeout(20, TimeUnit.SECONDS);
           };
 
