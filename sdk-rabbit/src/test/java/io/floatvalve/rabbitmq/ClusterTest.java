@@ -150,10 +150,10 @@ class ClusterTest {
       proxy.tap(
           (connection, direction, bytes) -> {
             if (tap.methods("basic.qos").size() > 1 && !followerStalled.getAndSet(true)) {
-              stall(used, queue, 3_000);
+              PlainQuorumConsumer.stall(used, queue, 3_000);
             }
             if (followerStalled.get() && hasAnsweredChange(tap) && !leaderStalled.getAndSet(true)) {
-              stall(stopped, queue, 1_000);
+              PlainQuorumConsumer.stall(stopped, queue, 1_000);
             }
           });
 
@@ -176,16 +176,6 @@ class ClusterTest {
     return tap.events().stream()
         .dropWhile(each -> !each.is("basic.cancel"))
         .anyMatch(each -> each.is("channel.flow-ok"));
-  }
-
-  private static void stall(RabbitNode node, String queue, int millis) {
-    node.eval(
-        """
-        Member = whereis(list_to_atom("%%2F_%s")),
-        sys:suspend(Member),
-        spawn(timer, apply_after, [%d, sys, resume, [Member]]).
-        """
-            .formatted(queue, millis));
   }
 
   /** One node is killed for all these tests. The last test starts it again. */

@@ -71,6 +71,21 @@ final class PlainQuorumConsumer implements AutoCloseable {
         .toList();
   }
 
+  void abort() {
+    connection.abort();
+  }
+
+  /** Suspends the queue's member on this node, and returns at once. */
+  static void stall(RabbitNode node, String queue, int millis) {
+    node.eval(
+        """
+        Member = whereis(list_to_atom("%%2F_%s")),
+        sys:suspend(Member),
+        spawn(timer, apply_after, [%d, sys, resume, [Member]]).
+        """
+            .formatted(queue, millis));
+  }
+
   @Override
   public void close() throws IOException {
     connection.close();

@@ -21,7 +21,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -200,6 +202,43 @@ class QuorumOrderTest {
       assertThat(stalled.broker.stored(queue))
           .map(Integer::valueOf)
           .isEqualTo(IntStream.range(10, 100).boxed().toList());
+    }
+  }
+
+  /** After its stall, the queue says "0 ready" before it delivers what it has taken back. */
+  @Test
+  @NeedsRabbit(ownProcess = true)
+  void start_keepsTheOrder_ifTheQueueStallsWhileItRequeues() throws Exception {
+    RabbitNode node = RabbitNode.sharedProcess();
+    try (ConsumerFixture plain = new ConsumerFixture(node);
+        FaultProxy proxy = node.openProxy()) {
+      String queue = plain.queue("quorum");
+      plain.publish(queue, 0, 190);
+      PlainQuorumConsumer.read(plain, queue, 190);
+      var earlier = new PlainQuorumConsumer(node, queue);
+      earlier.subscribe("earlier", 6, 0).await(6);
+      AmqpTap tap = AmqpTap.on(proxy);
+      AtomicBoolean stalled = new AtomicBoolean();
+      proxy.tap(
+          (connection, direction, bytes) -> {
+            if (!tap.methods("basic.deliver").isEmpty() && !stalled.getAndSet(true)) {
+              PlainQuorumConsumer.stall(node, queue, 2_000);
+              earlier.abort();
+            }
+          });
+      List<Integer> numbers = new CopyOnWriteArrayList<>();
+
+      try (RabbitMessaging messaging = ConsumerFixture.through(node, proxy).build()) {
+        messaging
+            .consumer(queue)
+            .assumeSingleConsumer()
+            .ordered()
+            .prefetch(250)
+            .start(delivery -> numbers.add(ConsumerFixture.number(delivery)));
+        eventually().until(() -> numbers.size() >= 190);
+      }
+
+      assertThat(numbers).hasSize(190).isSorted();
     }
   }
 
