@@ -3,8 +3,8 @@ package io.floatvalve.rabbitmq;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.impl.ConnectionParams;
 import com.rabbitmq.client.impl.CredentialsProvider;
+import io.floatvalve.rabbitmq.internal.address.Endpoint;
 import io.floatvalve.rabbitmq.internal.connection.Credentials;
-import io.floatvalve.rabbitmq.internal.connection.Endpoint;
 import java.util.HashMap;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -93,6 +93,11 @@ final class FactorySettings {
         target::setChannelShouldCheckRpcResponseType);
     ifOfAnotherClass(ConnectionParams::getThreadFactory, target::setThreadFactory);
     ifOfAnotherClass(ConnectionParams::getExceptionHandler, target::setExceptionHandler);
+    try {
+      target.setUserIdFromUsername(given.isUserIdFromUsername());
+    } catch (NoSuchMethodError e) {
+      // amqp-client has this setting from 5.39 on.
+    }
   }
 
   private <T extends @Nullable Object> void ifChanged(

@@ -36,8 +36,7 @@ final class AmqpConnectionTest {
 
   @Test
   void lostConnection_isReportedToAllChannels() throws IOException {
-    AmqpConnection connection =
-        new SharedConnection(settings.connectionSettings(), "test", 0).get(TIMEOUT);
+    AmqpConnection connection = Brokers.connection(settings).get(TIMEOUT);
     Set<Integer> lost = ConcurrentHashMap.newKeySet();
     for (int i = 1; i <= 4; i++) {
       Channel channel = connection.clientConnection().createChannel();
@@ -59,15 +58,11 @@ final class AmqpConnectionTest {
   @Test
   void brokerIsReportedAsUnreachable_ifNoThreadCanBeStarted() {
     SharedConnection connection =
-        new SharedConnection(
-            settings
-                .connectionFactory(
-                    factory -> {
-                      throw new OutOfMemoryError("unable to create native thread");
-                    })
-                .connectionSettings(),
-            "test",
-            0);
+        Brokers.connection(
+            settings.connectionFactory(
+                factory -> {
+                  throw new OutOfMemoryError("unable to create native thread");
+                }));
 
     assertThatThrownBy(() -> connection.get(TIMEOUT))
         .isInstanceOfSatisfying(

@@ -62,7 +62,8 @@ class ArchitectureTest {
         "topology",
         "management",
         "message",
-        "connection");
+        "connection",
+        "address");
   }
 
   @Test

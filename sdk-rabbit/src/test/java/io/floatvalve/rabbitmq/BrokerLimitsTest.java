@@ -56,19 +56,32 @@ class BrokerLimitsTest {
 
   @Test
   void consumer_waitsUntilAChannelIsFree() {
+    node.ctl("set_user_limits", "guest", "{\"max-connections\": 2}");
     try (RabbitMessaging messaging = connect()) {
+      messaging.declare("channels-" + (CHANNELS - 1));
+      var publisher = messaging.publisher("channels-" + (CHANNELS - 1), Codec.text()).open();
       List<MessageConsumer> consumers = new ArrayList<>();
       for (int i = 0; i < CHANNELS; i++) {
         String queue = "channels-" + i;
         messaging.declare(queue);
         consumers.add(messaging.consumer(queue, Codec.text()).start(d -> handled.add(d.value())));
       }
-      awaitEvent(messaging, "channels of the connection are in use");
+      awaitEvent(messaging, "reached its channel_max of " + CHANNELS);
+      assertThat(messaging.health().findings())
+          .filteredOn(finding -> finding.code().equals("not-connected"))
+          .isNotEmpty()
+          .allSatisfy(
+              finding ->
+                  assertThat(finding.toString())
+                      .contains("channel_max", "connection limit (2)")
+                      .doesNotContain("network"));
 
       consumers.subList(0, CHANNELS - 1).forEach(MessageConsumer::close);
-      messaging.publisher("channels-" + (CHANNELS - 1), Codec.text()).open().publish("one");
+      publisher.publish("one");
 
       eventually().atMost(TIMEOUT).until(() -> handled.contains("one"));
+    } finally {
+      node.ctl("clear_user_limits", "guest", "max-connections");
     }
   }
 

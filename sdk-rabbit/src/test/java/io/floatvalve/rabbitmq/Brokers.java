@@ -1,6 +1,8 @@
 package io.floatvalve.rabbitmq;
 
 import com.rabbitmq.client.ConnectionFactory;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionSettings;
+import io.floatvalve.rabbitmq.internal.connection.ProvokedErrors;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -21,9 +23,14 @@ final class Brokers {
     };
   }
 
+  static SharedConnection connection(MessagingBuilder builder) {
+    ConnectionSettings settings = builder.connectionSettings();
+    return new SharedConnection(settings, "test", 0, new ProvokedErrors(settings));
+  }
+
   /** Makes one attempt to connect, and disconnects. Returns the description of the broker. */
   static String connectOnce(MessagingBuilder builder) {
-    SharedConnection connection = new SharedConnection(builder.connectionSettings(), "test", 0);
+    SharedConnection connection = connection(builder);
     try {
       return connection.get(Duration.ofMinutes(1)).toString();
     } finally {

@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -69,6 +70,25 @@ final class GivenFactoryTest {
             "socketFactory", "socketConf", "automaticRecovery", "requestedHeartbeat")
         .isEqualTo(before);
     assertThat(factory.getClientProperties()).isEqualTo(properties);
+  }
+
+  @Test
+  void userIdFromUsername_marksOwnMessages_butNotTheDeadLettersOfOthers() throws Exception {
+    factory.setUserIdFromUsername(true);
+    try (var fixture = new ConsumerFixture(node, RabbitMessaging.builder(factory))) {
+      String own = fixture.queue("classic");
+      String foreign = fixture.queue("classic");
+      String dead = fixture.queue("classic");
+      fixture.publish(foreign, 0, 1);
+
+      fixture.messaging.publisher(own).open().publish(new byte[1]);
+      fixture.messaging.consumer(foreign).deadLetter(dead).start(each -> each.deadLetter("bad"));
+
+      eventually().until(() -> fixture.ready(dead) == 1);
+      assertThat(fixture.receiveAll(own).get(0).getProps().getUserId())
+          .isEqualTo(factory.getUsername());
+      assertThat(fixture.receiveAll(dead).get(0).getProps().getUserId()).isNull();
+    }
   }
 
   @Test

@@ -397,7 +397,8 @@ class PrefetchChangeTest {
       ReceiveLink link = cut.open(queue, 4);
       link.setPrefetch(100, 0);
       eventually().until(() -> link.waiting() == 3);
-      stopTimer(Objects.requireNonNull(cut.broker.connectionFor(queue).current()).timer(), end);
+      stopTimer(
+          Objects.requireNonNull(cut.broker.connectionsFor(queue).first().current()).timer(), end);
       for (int i = 0; i < 3; i++) {
         link.ack(Objects.requireNonNull(link.poll()));
       }

@@ -183,7 +183,8 @@ final class ReplacedDefaultsTest {
                   .connectionFactory(factory -> factory.setConnectionTimeout(0)));
       try {
         assertThatThrownBy(
-                () -> broker.connectionFor("any").getFromAnyAddress(Duration.ofMillis(200)))
+                () ->
+                    broker.connectionsFor("any").first().getFromAnyAddress(Duration.ofMillis(200)))
             .hasMessageContaining("no connection");
       } finally {
         broker.close(Duration.ZERO);

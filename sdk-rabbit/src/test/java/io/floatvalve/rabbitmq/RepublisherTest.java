@@ -5,6 +5,7 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionGroup;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
 import io.floatvalve.rabbitmq.internal.message.StoredHeaders;
 import io.floatvalve.rabbitmq.internal.publish.Republisher;
@@ -28,13 +29,10 @@ class RepublisherTest {
   RepublisherTest() throws IOException {
     server = ScriptedAmqpServer.start();
     connection =
-        new SharedConnection(
-            Brokers.builder(server.uri())
-                .connectionFactory(answersWithin(Duration.ofSeconds(3)))
-                .connectionSettings(),
-            "test",
-            0);
-    copies = new Republisher(connection, null, (opened, queue) -> {});
+        Brokers.connection(
+            Brokers.builder(server.uri()).connectionFactory(answersWithin(Duration.ofSeconds(3))));
+    copies =
+        new Republisher(new ConnectionGroup(number -> connection), null, (opened, queue) -> {});
   }
 
   @AfterEach

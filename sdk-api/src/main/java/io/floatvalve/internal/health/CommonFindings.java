@@ -43,6 +43,7 @@ final class CommonFindings {
               "close the other consumer if it is exclusive, or use the properties that the queue or"
                   + " topic has; Floatvalve keeps trying";
           case UNAVAILABLE -> "start the node that is down; Floatvalve keeps trying";
+          case AT_LIMIT -> "raise the limit that the error names; Floatvalve keeps trying";
           case INVALID, UNSAFE -> "correct the settings, then restart the application";
           case UNREACHABLE, CLOSED ->
               "check the error above, the address and the network; Floatvalve keeps trying to"

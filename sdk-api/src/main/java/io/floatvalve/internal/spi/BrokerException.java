@@ -13,6 +13,8 @@ public final class BrokerException extends MessagingException {
     UNREACHABLE,
     /** The broker answers, but this queue or topic does not, or its node is down. */
     UNAVAILABLE,
+    /** The broker allows no further channel or connection at the moment. */
+    AT_LIMIT,
     /** The broker rejected the credentials, or a permission is missing. */
     REFUSED,
     /** A queue, exchange or topic does not exist. */
@@ -41,11 +43,11 @@ public final class BrokerException extends MessagingException {
   }
 
   /**
-   * Returns whether trying again is unlikely to help, because the cause is not an unreachable or
-   * unavailable broker. A caller that waits for the operation then gets this exception.
+   * Returns whether trying again is unlikely to help, because the cause is not an unreachable,
+   * unavailable or full broker. A caller that waits for the operation then gets this exception.
    */
   public boolean isRefusal() {
-    return kind != Kind.UNREACHABLE && kind != Kind.UNAVAILABLE;
+    return kind != Kind.UNREACHABLE && kind != Kind.UNAVAILABLE && kind != Kind.AT_LIMIT;
   }
 
   public Kind kind() {

@@ -12,6 +12,7 @@ import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.util.TlsFailure;
 import java.io.EOFException;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.net.UnknownHostException;
@@ -85,6 +86,9 @@ public final class BrokerErrors {
 
   /** Returns the broker's reason for a failure, or a description of the original exception. */
   public static String detail(Throwable failure) {
+    if (failure instanceof ProvokedErrors.TooLong) {
+      return ProvokedErrors.TOO_LONG;
+    }
     CloseReason closing = closeReason(failure);
     if (closing != null) {
       return closing.toString();
@@ -196,6 +200,11 @@ public final class BrokerErrors {
       }
     }
     return false;
+  }
+
+  /** Returns whether the whole connection has ended, and not only a channel. */
+  static boolean hasEndedConnection(IOException failure) {
+    return failure.getCause() instanceof ShutdownSignalException signal && signal.isHardError();
   }
 
   /** The broker's error does not identify a message that is too large, but contains its size. */

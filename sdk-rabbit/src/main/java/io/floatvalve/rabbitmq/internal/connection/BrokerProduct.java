@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq.internal.connection;
 
+import io.floatvalve.rabbitmq.internal.address.Endpoint;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

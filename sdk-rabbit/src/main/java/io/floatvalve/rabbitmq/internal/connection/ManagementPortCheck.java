@@ -1,6 +1,7 @@
 package io.floatvalve.rabbitmq.internal.connection;
 
 import io.floatvalve.internal.util.HttpProbe;
+import io.floatvalve.rabbitmq.internal.address.Endpoint;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -1,4 +1,4 @@
-/** Connects to the broker: addresses, credentials, sockets, threads and errors. */
+/** Connects to the broker: credentials, sockets, channels, threads and errors. */
 @NullMarked
 package io.floatvalve.rabbitmq.internal.connection;
 

@@ -6,7 +6,8 @@ import com.rabbitmq.client.DefaultConsumer;
 import io.floatvalve.internal.spi.CrashCounter;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
-import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionGroup;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionGroup.Reservation;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import java.io.IOException;
@@ -46,13 +47,13 @@ final class CrashQueues {
           Map.entry("x-dead-letter-exchange", ""),
           Map.entry("x-dead-letter-routing-key", "floatvalve.nowhere"));
 
-  private final SharedConnection connection;
+  private final ConnectionGroup connections;
   private final String source;
   private final Map<String, Counter> open = new ConcurrentHashMap<>();
   private final AtomicBoolean warned = new AtomicBoolean();
 
-  CrashQueues(SharedConnection connection, String source) {
-    this.connection = connection;
+  CrashQueues(ConnectionGroup connections, String source) {
+    this.connections = connections;
     this.source = source;
   }
 
@@ -82,6 +83,7 @@ final class CrashQueues {
     private final CompletableFuture<Integer> earlier = new CompletableFuture<>();
     private final CompletableFuture<Boolean> callEnded = new CompletableFuture<>();
     private final CompletableFuture<Boolean> done = new CompletableFuture<>();
+    private final Reservation reservation = connections.reserve(1);
     private @Nullable Channel channel;
     private boolean raised;
 
@@ -115,7 +117,7 @@ final class CrashQueues {
       AmqpConnection watched = null;
       try {
         if (unlessExiting(() -> Runtime.getRuntime().addShutdownHook(hook))) {
-          watched = connection.get(TIMEOUT);
+          watched = reservation.connect(shared -> shared.get(TIMEOUT));
           watched.addListener(this);
           crashes = earlier.isDone() ? 0 : readAndRaise(watched.newChannel());
         }
@@ -159,10 +161,10 @@ final class CrashQueues {
 
     /** Keeps trying to delete the queue, because a lost connection must not count as a crash. */
     private void close() {
-      for (int i = 1; raised && i <= DELETE_ATTEMPTS && !connection.isClosed(); i++) {
+      for (int i = 1; raised && i <= DELETE_ATTEMPTS && !connections.isClosed(); i++) {
         try {
           if (channel == null || !channel.isOpen()) {
-            channel = connection.get(TIMEOUT).newChannel();
+            channel = reservation.connect(shared -> shared.get(TIMEOUT)).newChannel();
           }
           channel.queueDelete(name);
           raised = false;
@@ -173,6 +175,7 @@ final class CrashQueues {
       if (channel != null) {
         AmqpConnection.abortAfterPendingRequests(channel);
       }
+      reservation.close();
     }
   }
 
@@ -186,7 +189,7 @@ final class CrashQueues {
   }
 
   private void warn(Exception failure) {
-    if (!connection.isClosed() && warned.compareAndSet(false, true)) {
+    if (!connections.isClosed() && warned.compareAndSet(false, true)) {
       LOG.warn(
           "Queue '{}': messages were redelivered several times, and Floatvalve cannot check whether"
               + " one of them crashes the process. They are handled as usual. The check needs the"

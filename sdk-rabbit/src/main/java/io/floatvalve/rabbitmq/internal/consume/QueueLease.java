@@ -5,10 +5,12 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ChannelContinuationTimeoutException;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionGroup;
 import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.connection.WriteBuffer;
 import io.floatvalve.rabbitmq.internal.topology.QueueProbe;
+import io.floatvalve.rabbitmq.internal.topology.TimedRequests;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +58,7 @@ final class QueueLease implements ConnectionTimer.Task {
     }
   }
 
-  private final AmqpConnection connection;
+  private final ConnectionGroup connections;
   private final Renewal renewal;
   private final String queue;
   private final ConnectionTimer timer;
@@ -66,18 +68,21 @@ final class QueueLease implements ConnectionTimer.Task {
   private volatile boolean closed;
   private volatile @Nullable Channel channel;
 
-  QueueLease(AmqpConnection connection, String queue, Renewal renewal) throws IOException {
+  /** The lease ends with {@code timer}. Its channel can be on any connection of the group. */
+  QueueLease(ConnectionGroup connections, ConnectionTimer timer, String queue, Renewal renewal) {
     this.renewal = renewal;
-    this.connection = connection;
+    this.connections = connections;
     this.queue = queue;
-    this.timer = connection.timer();
+    this.timer = timer;
     timer.add(this);
     renewIn(0); // the queue was declared with nowait, which does not count as a use
   }
 
-  static QueueLease ofClassicQueue(AmqpConnection connection, String queue) throws IOException {
+  static QueueLease ofClassicQueue(
+      ConnectionGroup connections, ConnectionTimer timer, String queue) {
     AMQP.Queue.Declare question = new AMQP.Queue.Declare.Builder().queue(queue).passive().build();
-    return new QueueLease(connection, queue, channel -> channel.asyncCompletableRpc(question));
+    return new QueueLease(
+        connections, timer, queue, channel -> channel.asyncCompletableRpc(question));
   }
 
   @Override
@@ -104,7 +109,8 @@ final class QueueLease implements ConnectionTimer.Task {
   /** Waits for a new channel if {@code open} is null. */
   private void renew(@Nullable Channel open) {
     try {
-      Channel current = open == null ? connection.newChannel() : open;
+      Channel current =
+          open == null ? connections.openChannel(TimedRequests.TIMEOUT).channel() : open;
       if (open == null) {
         channel = current;
       }

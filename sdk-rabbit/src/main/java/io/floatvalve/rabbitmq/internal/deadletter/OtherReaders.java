@@ -4,6 +4,8 @@ import com.rabbitmq.client.ShutdownSignalException;
 import io.floatvalve.DeadLetters;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
+import io.floatvalve.rabbitmq.internal.connection.ProvokedErrors;
+import io.floatvalve.rabbitmq.internal.topology.Queues;
 import java.io.IOException;
 import java.util.Map;
 import org.slf4j.Logger;
@@ -38,14 +40,23 @@ final class OtherReaders {
       return;
     }
     String error =
-        connection.channelErrorOf(
-            c -> c.queueDeclare(marker, false, true, false, Map.of("x-queue-type", "classic")));
-    declared = error.isEmpty();
-    if (error.contains("RESOURCE_LOCKED")) {
+        connection.expectsLongErrors(marker) ? Queues.errorOfLookup(connection, marker) : "";
+    if (!isLocked(error)) {
+      error =
+          connection.channelErrorOf(
+              c -> c.queueDeclare(marker, false, true, false, Map.of("x-queue-type", "classic")));
+      declared = error.isEmpty();
+    }
+    if (isLocked(error)) {
       listener.warning(
           "Another call is reading '%s', so this one can miss dead letters. Repeat it when the other has ended"
               .formatted(queue));
     }
+  }
+
+  /** The error for a locked queue is by far the longest that a marker can cause. */
+  private static boolean isLocked(String error) {
+    return error.contains("RESOURCE_LOCKED") || error.equals(ProvokedErrors.TOO_LONG);
   }
 
   /** Only the first number counts. */

@@ -3,6 +3,7 @@ package io.floatvalve.rabbitmq.internal.deadletter;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.topology.Queues;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
@@ -54,8 +55,6 @@ final class QueueNames {
   /** A queue that is locked, forbidden or down has another error. */
   private boolean namesNoQueue(String key) throws IOException {
     return AmqpLimits.shortStringError("the key", key) == null
-        && connection
-            .channelErrorOf(c -> c.queueDeclarePassive(key))
-            .contains("NOT_FOUND - no queue");
+        && Queues.errorOfLookup(connection, key).contains("NOT_FOUND - no queue");
   }
 }

@@ -37,7 +37,9 @@ final class ReplayExchanges {
   private boolean bind(String queue) throws IOException {
     String exchange = nameFor(queue);
     String error =
-        connection.channelErrorOf(
+        connection.provokeError(
+            exchange,
+            "bind",
             c -> {
               c.exchangeDeclare(exchange, BuiltinExchangeType.FANOUT, true, true, null);
               if (connection.version().isRabbitMq()) { // Qpid does not know this command
@@ -47,7 +49,8 @@ final class ReplayExchanges {
               return c.queueBind(queue, exchange, "");
             });
     if (!error.isEmpty()) {
-      connection.channelErrorOf(c -> c.exchangeDelete(exchange, /* ifUnused= */ true));
+      connection.provokeError(
+          exchange, "delete", c -> c.exchangeDelete(exchange, /* ifUnused= */ true));
     }
     return error.isEmpty();
   }

@@ -7,7 +7,8 @@ import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
-import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionGroup;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionGroup.OpenChannel;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.message.MessageMapper;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
@@ -42,7 +43,7 @@ public final class ReplyQueue implements AmqpConnection.ConnectionListener {
     void close();
   }
 
-  private final Supplier<SharedConnection> connections;
+  private final Supplier<ConnectionGroup> connections;
   private final BooleanSupplier messagingClosed;
   private final String prefix;
   private final Requests requests;
@@ -51,7 +52,7 @@ public final class ReplyQueue implements AmqpConnection.ConnectionListener {
   private volatile boolean closed;
 
   public ReplyQueue(
-      Supplier<SharedConnection> connections,
+      Supplier<ConnectionGroup> connections,
       BooleanSupplier messagingClosed,
       String prefix,
       Requests requests) {
@@ -75,7 +76,7 @@ public final class ReplyQueue implements AmqpConnection.ConnectionListener {
     int failures = 0;
     while (!isClosed()) {
       try {
-        receiveUntilLost(connections.get().get(TimedRequests.TIMEOUT));
+        receiveUntilLost(connections.get().openChannel(TimedRequests.TIMEOUT));
         failures = 0;
       } catch (IOException | RuntimeException e) {
         report(
@@ -89,8 +90,7 @@ public final class ReplyQueue implements AmqpConnection.ConnectionListener {
 
   private void report(BrokerException failure, boolean first) {
     requests.queueLost(String.valueOf(failure.getMessage()));
-    if (failure.kind() != BrokerException.Kind.UNREACHABLE
-        && started.completeExceptionally(failure)) {
+    if (failure.isRefusal() && started.completeExceptionally(failure)) {
       close();
     } else if (first && !isClosed()) {
       LOG.warn(
@@ -98,10 +98,11 @@ public final class ReplyQueue implements AmqpConnection.ConnectionListener {
     }
   }
 
-  private void receiveUntilLost(AmqpConnection connection) throws IOException {
+  private void receiveUntilLost(OpenChannel opened) throws IOException {
+    AmqpConnection connection = opened.connection();
+    Channel channel = opened.channel();
     CompletableFuture<String> end = new CompletableFuture<>();
     currentEnd = end;
-    Channel channel = connection.newChannel();
     connection.addListener(this); // a connection without listeners counts as unused
     try {
       connection.addShutdownListener(channel, signal -> end.complete(BrokerErrors.detail(signal)));

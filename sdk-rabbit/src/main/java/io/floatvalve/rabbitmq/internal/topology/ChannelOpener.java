@@ -5,7 +5,7 @@ import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.util.TimeText;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
-import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionGroup.Reservation;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import java.io.IOException;
 import java.time.Duration;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param <L> the type of the channel
  */
 public abstract class ChannelOpener<L> {
-  private final SharedConnection sharedConnection;
+  private final Reservation reservation;
   private final Declarations declarations;
   private final AmqpConnection.ConnectionListener listener;
   private final String purpose;
@@ -44,12 +44,12 @@ public abstract class ChannelOpener<L> {
    *     queue 'q'}
    */
   public ChannelOpener(
-      SharedConnection sharedConnection,
+      Reservation reservation,
       Declarations declarations,
       AmqpConnection.ConnectionListener listener,
       String purpose,
       Duration timeout) {
-    this.sharedConnection = sharedConnection;
+    this.reservation = reservation;
     this.declarations = declarations;
     this.listener = listener;
     this.purpose = purpose;
@@ -112,7 +112,7 @@ public abstract class ChannelOpener<L> {
 
   private void openOnSharedConnection() {
     try {
-      AmqpConnection openConnection = sharedConnection.get(timeout);
+      AmqpConnection openConnection = reservation.connect(shared -> shared.get(timeout));
       connection = openConnection;
       declarations.sendStoredDeclarations();
       openConnection.addListener(listener);
@@ -148,7 +148,9 @@ public abstract class ChannelOpener<L> {
         "cannot "
             + purpose
             + " of "
-            + (openConnection == null ? sharedConnection.describe() : openConnection.toString())
+            + (openConnection == null
+                ? reservation.group().first().describe()
+                : openConnection.toString())
             + ": "
             + why
             + (blocked == null ? "" : "; the broker blocks the connection: " + blocked),

@@ -23,7 +23,8 @@ public final class Queues {
    */
   public static boolean exists(AmqpConnection connection, String queue) throws IOException {
     try {
-      connection.onSpareChannel(withoutResult(channel -> requireUsable(channel, queue)));
+      connection.expectingError(
+          queue, "exists", withoutResult(channel -> requireUsable(channel, queue)));
       return true;
     } catch (IOException e) {
       if (isMissing(e)) {
@@ -34,6 +35,11 @@ public final class Queues {
       }
       throw e;
     }
+  }
+
+  /** Returns the broker's error for a passive declaration; empty if there is none. */
+  public static String errorOfLookup(AmqpConnection connection, String queue) throws IOException {
+    return connection.provokeError(queue, "passive", c -> c.queueDeclarePassive(queue));
   }
 
   public static boolean isMissing(Exception failure) {

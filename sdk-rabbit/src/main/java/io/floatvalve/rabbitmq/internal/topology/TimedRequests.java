@@ -83,10 +83,10 @@ public final class TimedRequests<T> {
     }
   }
 
-  /** On a slow link, all answers are late. */
+  /** On a slow link, all answers are late. So they are while requests wait for a spare channel. */
   private T getAfterLaterRequest(AmqpConnection connection, CompletableFuture<T> answer)
       throws IOException {
-    connection.onNewChannel(withoutResult(Queues::awaitEarlierCommands));
+    connection.onSpareChannel(withoutResult(Queues::awaitEarlierCommands));
     try {
       return get(answer, 0);
     } catch (TimeoutException e) {

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.connection;
+package io.floatvalve.rabbitmq.internal.address;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -18,7 +18,7 @@ public record Endpoint(String host, int port, boolean tls, @Nullable InetAddress
   }
 
   /** Returns an endpoint for each IP address, because one name can stand for a whole cluster. */
-  List<Endpoint> resolve() {
+  public List<Endpoint> resolve() {
     try {
       return Stream.of(InetAddress.getAllByName(host))
           .map(each -> new Endpoint(host, port, tls, each))
@@ -29,7 +29,7 @@ public record Endpoint(String host, int port, boolean tls, @Nullable InetAddress
   }
 
   /** Returns where to connect. It keeps the name of the host, which TLS verifies. */
-  InetSocketAddress socketAddress() {
+  public InetSocketAddress socketAddress() {
     return ip == null ? new InetSocketAddress(host, port) : new InetSocketAddress(ip, port);
   }
 

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.connection;
+package io.floatvalve.rabbitmq.internal.address;
 
 import com.rabbitmq.client.ConnectionFactory;
 import java.util.Locale;

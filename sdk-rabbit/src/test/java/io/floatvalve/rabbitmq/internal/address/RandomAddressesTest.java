@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.connection;
+package io.floatvalve.rabbitmq.internal.address;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.connection;
+package io.floatvalve.rabbitmq.internal.address;
 
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
