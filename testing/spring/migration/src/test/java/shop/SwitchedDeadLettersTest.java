@@ -6,6 +6,7 @@ import static shop.ListenerService.SIMPLE;
 import static shop.PlainClient.numbers;
 
 import io.floatvalve.testkit.DisruptsBroker;
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import java.net.ConnectException;
 import java.util.List;
@@ -20,7 +21,10 @@ import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.amqp.support.converter.MessageConversionException;
 
-/** A dead-letter queue that the application has not asked for must not get in its way. */
+/**
+ * A dead-letter queue that the application has not asked for must not get in its way, except to
+ * prevent a loss.
+ */
 @NeedsRabbit
 @DisruptsBroker
 final class SwitchedDeadLettersTest extends SwitchFixture {
@@ -28,6 +32,8 @@ final class SwitchedDeadLettersTest extends SwitchFixture {
 
   /** More than any prefetch, so the last ones only come after acknowledgements. */
   private static final List<String> GOOD = numbers(600);
+
+  private static final List<String> BAD = numbers(20);
 
   private void fillQueueWithoutDeadLetters(String type) throws Exception {
     fillQueueWithoutDeadLetters(type, List.of("bad"), GOOD);
@@ -63,21 +69,96 @@ final class SwitchedDeadLettersTest extends SwitchFixture {
     }
   }
 
+  /** Returns a listener whose prefetch is full after a few of the {@link #BAD} messages. */
+  private static ListenerService withSmallPrefetch(ListenerService service) {
+    return service
+        .with(SIMPLE + "prefetch=5")
+        .customize(container -> container.setShutdownTimeout(200));
+  }
+
+  private static void awaitStuckCopies(ListenerService service) {
+    eventually().untilAsserted(() -> assertThat(service.health()).contains("their copies"));
+  }
+
+  private void assertStopLeavesInTheQueue(ListenerService service, int count) {
+    service.container().stop();
+    eventually().untilAsserted(() -> assertThat(client.count(queue)).isEqualTo(count));
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"classic", "quorum"})
-  void copiesThatFillThePrefetchInAnAlarm_letGoodMessagesPass_andArriveLater(String type)
+  void backlogThatCannotBeConverted_staysInItsQueue_ifTheListenerStopsInAnAlarm(String type)
       throws Exception {
-    fillQueueWithoutDeadLetters(type, numbers(3), numbers(20));
-    client.declare(queue + ".dead", Map.of());
-    var service = service(true).with(SIMPLE + "prefetch=1");
+    fillQueueWithoutDeadLetters(type, BAD, List.of());
+    var service = withSmallPrefetch(service(true));
 
     try (var unused = new MemoryAlarm(broker)) {
-      service.start(queue, calls::add);
+      awaitStuckCopies(service.start(queue, calls::add));
 
-      eventually().untilAsserted(() -> assertThat(calls).isEqualTo(numbers(20)));
-      assertThat(service.health()).contains("dead-letters-refused", "filled the prefetch");
+      assertStopLeavesInTheQueue(service, BAD.size());
     }
-    assertThat(client.take(queue + ".dead", 3)).isEqualTo(numbers(3));
+  }
+
+  @Test
+  void copiesThatFillThePrefetch_waitForTheEndOfAnAlarm_alsoIfTheirConnectionKeepsBreaking()
+      throws Exception {
+    fillQueueWithoutDeadLetters("classic", BAD, List.of("good"));
+    FaultProxy proxy = proxy();
+    var service = withSmallPrefetch(closeLater(new ListenerService(proxy.port(), true)));
+
+    try (var unused = new MemoryAlarm(broker)) {
+      awaitStuckCopies(service.start(queue, calls::add));
+      breakNewestConnectionForOverASecond(proxy);
+
+      assertThat(calls).isEmpty();
+      assertThat(service.health()).contains("failed-messages-stuck", "discard-failed");
+    }
+    eventually().untilAsserted(() -> assertThat(calls).containsExactly("good"));
+    client.takeEach(queue + ".dead", BAD);
+    eventually().untilAsserted(() -> assertThat(service.health()).doesNotContain("their copies"));
+  }
+
+  /** If the broker refused the copies for so long, the listener would give them up. */
+  private static void breakNewestConnectionForOverASecond(FaultProxy proxy) {
+    long end = System.nanoTime() + 1_200_000_000L;
+    boolean last;
+    do {
+      last = System.nanoTime() - end > 0;
+      int newest = proxy.accepted();
+      proxy.reset(newest);
+      eventually().until(() -> proxy.accepted() > newest);
+    } while (!last);
+  }
+
+  @Test
+  void discardFailed_letsGoodMessagesPassManyBadOnes_inAnAlarm() throws Exception {
+    fillQueueWithoutDeadLetters("classic", BAD, GOOD);
+
+    try (var unused = new MemoryAlarm(broker)) {
+      assertGoodMessagesFlow(
+          withSmallPrefetch(service(true)).with(property("discard-failed=true")));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void goodMessagesFlowBehindMoreBadOnesThanThePrefetch_ifTheBrokerRefusesTheCopies(boolean full)
+      throws Exception {
+    fillQueueWithoutDeadLetters("classic", BAD, GOOD);
+    var service = withSmallPrefetch(service(true));
+    if (full) {
+      fillDeadLetterQueue();
+    } else {
+      mayConfigureOnly("classic$", service);
+    }
+
+    assertGoodMessagesFlow(service);
+  }
+
+  private ListenerService mayConfigureOnly(String pattern, ListenerService service) {
+    broker.callErlang(USERS, "add_user", queue, "secret", "test");
+    broker.callErlang(USERS, "set_permissions", queue, "/", pattern, ".*", ".*", "test");
+    return service.with("spring.rabbitmq.username=" + queue, "spring.rabbitmq.password=secret");
   }
 
   @ParameterizedTest
@@ -85,22 +166,16 @@ final class SwitchedDeadLettersTest extends SwitchFixture {
   void goodMessagesFlowBehindABadOne_ifTheUserMayNotConfigureTheDeadLetterQueue(String type)
       throws Exception {
     fillQueueWithoutDeadLetters(type);
-    broker.callErlang(USERS, "add_user", queue, "secret", "test");
-    broker.callErlang(USERS, "set_permissions", queue, "/", type + "$", ".*", ".*", "test");
 
-    assertGoodMessagesFlow(
-        service(true).with("spring.rabbitmq.username=" + queue, "spring.rabbitmq.password=secret"));
+    assertGoodMessagesFlow(mayConfigureOnly(type + "$", service(true)));
   }
 
   /** A copy on the connection of the consumers would let the alarm block them. */
   @Test
   void goodMessagesFlowBehindABadOne_inAnAlarm_ifNoFurtherConnectionIsAllowed() throws Exception {
     fillQueueWithoutDeadLetters("classic");
-    broker.callErlang(USERS, "add_user", queue, "secret", "test");
-    broker.callErlang(USERS, "set_permissions", queue, "/", ".*", ".*", ".*", "test");
+    var service = mayConfigureOnly(".*", service(true));
     broker.callErlang(USERS, "set_user_limits", queue, "{\"max-connections\":2}", "test");
-    var service =
-        service(true).with("spring.rabbitmq.username=" + queue, "spring.rabbitmq.password=secret");
 
     try (var unused = new MemoryAlarm(broker)) {
       assertGoodMessagesFlow(service);

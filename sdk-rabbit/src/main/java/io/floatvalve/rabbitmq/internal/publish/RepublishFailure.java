@@ -9,6 +9,8 @@ public record RepublishFailure(Kind kind, String reason) {
   public enum Kind {
     /** The next attempt may succeed. The broker may also have stored the message. */
     TEMPORARY,
+    /** The connection was lost, closed or silent. The broker may have stored the message. */
+    NO_ANSWER,
     /** The cause lasts, such as a full queue or a missing permission. */
     LASTING,
     /** No channel could be opened, for example because an alarm blocks the connection. */
