@@ -17,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
 
 /**
@@ -157,6 +158,50 @@ final class TemplateSendsTest extends SwitchFixture {
     }
     awaitOutcome(variant == Variant.DISCARDS ? "discarded" : "acknowledged", ALL.size());
     assertThat(client.count(queue + ".rejected")).isZero();
+  }
+
+  private CachingConnectionFactory springsFactory() {
+    return service.context.getBean(CachingConnectionFactory.class);
+  }
+
+  /** Spring gives a channel that is in use a new connection, and creates no other channel there. */
+  @ParameterizedTest
+  @CsvSource({"PLAIN, false", "PUBLISHER_CONNECTION, false", "PLAIN, true"})
+  void callsComeAgain_ifTheConnectionOfAReopenedChannelIsLost(Variant variant, boolean recovers)
+      throws Exception {
+    service.with("spring.rabbitmq.dynamic=false");
+    start(delivery -> template(variant).convertAndSend(target, delivery.value()));
+    springsFactory().getRabbitConnectionFactory().setAutomaticRecoveryEnabled(recovers);
+    springsFactory().getRabbitConnectionFactory().setNetworkRecoveryInterval(10);
+    template(variant)
+        .execute(
+            channel -> {
+              ofSpring.cut(FaultProxy.Cut.RESET);
+              eventually().until(() -> !channel.isOpen());
+              eventually().ignoreExceptions().until(() -> channel.messageCount(target) == 0);
+              return null;
+            });
+    stallAfterConnecting(template(variant));
+    client.send(queue, ALL);
+    awaitCalls(ALL.size());
+    cut();
+
+    client.takeEach(target, ALL);
+  }
+
+  @Test
+  void connectionsThatCloseAfterEachSend_repeatNothing() throws Exception {
+    service.with("spring.rabbitmq.cache.connection.mode=connection");
+    start(
+        delivery -> {
+          send(delivery);
+          springsFactory().resetConnection();
+        });
+    client.send(queue, numbers(10));
+
+    awaitOutcome("acknowledged", 10);
+    assertThat(client.take(target, 10)).isEqualTo(numbers(10));
+    assertThat(calls).isEqualTo(numbers(10));
   }
 
   private RabbitTemplate template(Variant variant) {

@@ -4,6 +4,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.MetricsCollector;
 import com.rabbitmq.client.NoOpMetricsCollector;
+import com.rabbitmq.client.impl.recovery.AutorecoveringConnection;
 import io.floatvalve.internal.util.HandlerPublishes;
 import io.floatvalve.spring.internal.connection.ApplicationFactory;
 import java.lang.reflect.Method;
@@ -45,13 +46,10 @@ public final class TemplateSends implements BeanPostProcessor {
   public Object postProcessAfterInitialization(Object bean, String name) {
     if (bean instanceof CachingConnectionFactory factory
         && ApplicationFactory.of(factory).filter(each -> !each.overridesConnecting()).isPresent()) {
-      factory.addChannelListener(
-          (channel, transactional) -> {
-            if (factory.getCacheMode() == CacheMode.CHANNEL) {
-              used.keySet().removeIf(each -> !each.isOpen());
-              shared.add(channel.getConnection());
-            }
-          });
+      factory.addChannelListener((channel, unused) -> share(factory, channel.getConnection()));
+      // After a loss, Spring reopens a channel that is in use without telling that listener.
+      factory.addConnectionListener(
+          opened -> share(factory, asSeenByChannels(opened.getDelegate())));
       var client = factory.getRabbitConnectionFactory();
       MetricsCollector collector =
           Objects.requireNonNullElseGet(client.getMetricsCollector(), NoOpMetricsCollector::new);
@@ -63,6 +61,17 @@ public final class TemplateSends implements BeanPostProcessor {
                   new ReportingSends(this::written, collector)));
     }
     return bean;
+  }
+
+  private void share(CachingConnectionFactory factory, @Nullable Connection connection) {
+    if (connection != null && factory.getCacheMode() == CacheMode.CHANNEL) {
+      used.keySet().removeIf(each -> !each.isOpen());
+      shared.add(connection);
+    }
+  }
+
+  private static @Nullable Connection asSeenByChannels(@Nullable Connection connection) {
+    return connection instanceof AutorecoveringConnection outer ? outer.getDelegate() : connection;
   }
 
   /** It is a proxy, because the methods of a collector differ between the client's versions. */
