@@ -54,6 +54,11 @@ public final class ObjectNames {
     return field == null ? name : field.name(); // Jackson finds its own instance faster
   }
 
+  /** Returns whether {@link #resolve} can also change a name that Jackson knows. */
+  public boolean replacesExactNames() {
+    return spellings.replacesExactNames();
+  }
+
   private @Nullable Field otherSpelling(String name) {
     Candidates candidates = spellings.similarTo(name);
     if (candidates == null) {

@@ -2,47 +2,79 @@ package io.floatvalve.internal.json;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The names under which the fields of one class are read. Besides its exact name and its aliases, a
  * field has other spellings: with another case, other separators, or with or without the "is" of a
- * boolean. An alias may differ only in case.
+ * boolean. An alias may differ only in case. A field that is ignored has no other spellings.
  */
 public final class Spellings {
   record Field(String name, int index) {}
 
   /** The fields that a name can mean. "paid" means "isPaid" only if its value is a boolean. */
-  record Candidates(List<Field> fields, boolean needBoolean) {}
+  record Candidates(List<Field> fields, boolean needBoolean) {
+    Candidates without(Predicate<Field> unwanted) {
+      return new Candidates(fields.stream().filter(unwanted.negate()).toList(), needBoolean);
+    }
+  }
 
   /** The name that has first been seen at one position of an object, and its exact field. */
   private record Usual(String name, @Nullable Field field) {}
 
   private final Builder builder;
+  private final Set<String> ignored;
   private final Map<String, Field> exact;
+  private final boolean replacesExactNames;
   private final Map<String, Candidates> similar;
 
   /** Threads may overwrite each other's entries, which are immutable and equally right. */
   private final @Nullable Usual[] usual;
 
-  private Spellings(Builder builder, Map<String, Field> exact) {
+  private Spellings(Builder builder, Set<String> ignored) {
+    this.builder = builder;
+    this.ignored = ignored;
+    exact = exactNames(builder, ignored);
+    replacesExactNames =
+        builder.exact.keySet().stream()
+            .anyMatch(name -> builder.fields.nameOfGetterAmong(ignored, name).isPresent());
+    similar = otherSpellings(builder, ignored);
+    usual = new Usual[exact.size()];
+  }
+
+  /** A field without a setter gets the ignored name of its getter, so that Jackson skips it. */
+  private static Map<String, Field> exactNames(Builder builder, Set<String> ignored) {
+    Map<String, Field> known = new HashMap<>(builder.exact);
+    ignored.forEach(name -> known.putIfAbsent(name, new Field(name, known.size())));
+    for (String name : builder.exact.keySet()) {
+      builder
+          .fields
+          .nameOfGetterAmong(ignored, name)
+          .map(known::get)
+          .ifPresent(getter -> known.put(name, getter));
+    }
+    return known;
+  }
+
+  private static Map<String, Candidates> otherSpellings(Builder builder, Set<String> ignored) {
     Map<String, Candidates> byStem = new HashMap<>(builder.booleansByStem);
     byStem.putAll(builder.byStem);
+    byStem.replaceAll(
+        (stem, all) -> all.without(field -> builder.fields.isAmong(ignored, field.name())));
     for (String name : builder.exact.keySet()) { // saves finding the stem of the common spellings
       String snake = name.replaceAll("\\B[A-Z]", "_$0").toLowerCase(Locale.ROOT);
       String pascal =
           name.isEmpty() ? name : Character.toUpperCase(name.charAt(0)) + name.substring(1);
       Stream.of(snake, pascal).forEach(each -> byStem.putIfAbsent(each, byStem.get(stem(each))));
     }
-    this.builder = builder;
-    this.exact = exact;
-    similar = byStem;
-    usual = new Usual[exact.size()];
+    return byStem;
   }
 
   /** Collects what Jackson knows about a class. */
@@ -52,11 +84,14 @@ public final class Spellings {
     private final Map<String, Candidates> booleansByStem = new HashMap<>();
     private final Map<String, Candidates> aliasesInLowerCase = new HashMap<>();
     private final Map<String, String> skippedByStem = new HashMap<>();
+    private final Set<String> ignored = new HashSet<>();
+    private final IgnoredFields fields;
     private boolean needsKnownName;
     private @Nullable String firstName;
 
-    /** The argument is false for a class without data, which can be read from any object. */
-    public Builder(boolean hasData) {
+    /** {@code hasData} is false for a class that can be read from any object. */
+    public Builder(boolean hasData, IgnoredFields fields) {
+      this.fields = fields;
       needsKnownName = hasData;
     }
 
@@ -87,7 +122,7 @@ public final class Spellings {
 
     /** A name that the class ignores is no other spelling of a field. */
     public void addIgnored(String name) {
-      addExact(name);
+      ignored.add(name);
     }
 
     /** Adds the parameter of a constructor that is not called, whose value would be lost. */
@@ -114,15 +149,20 @@ public final class Spellings {
     }
 
     public Spellings build() {
-      return new Spellings(this, exact);
+      return new Spellings(this, ignored);
     }
   }
 
   /** Returns the spellings for the value of a field that has {@code @JsonIgnoreProperties}. */
   public Spellings ignoring(Set<String> names) {
-    Map<String, Field> known = new HashMap<>(exact);
-    names.forEach(name -> known.putIfAbsent(name, new Field(name, known.size())));
-    return new Spellings(builder, known);
+    Set<String> all = new HashSet<>(ignored);
+    all.addAll(names);
+    return new Spellings(builder, all);
+  }
+
+  /** Returns whether a name that Jackson knows can need to be replaced. */
+  boolean replacesExactNames() {
+    return replacesExactNames;
   }
 
   /** Returns whether one name is another spelling of the other, such as "gift" of "isGift". */

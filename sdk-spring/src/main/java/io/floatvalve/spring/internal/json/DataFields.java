@@ -16,6 +16,7 @@ import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.util.NameTransformer;
 import io.floatvalve.internal.json.ClassRules;
 import io.floatvalve.internal.json.Getters;
+import io.floatvalve.internal.json.IgnoredFields;
 import io.floatvalve.internal.json.Spellings;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -44,13 +45,34 @@ final class DataFields {
 
   static Spellings spellings(
       BeanDeserializerBase standard, BeanDescription bean, DeserializationConfig config) {
-    var spellings = new Spellings.Builder(existIn(bean.getClassInfo(), config));
+    IgnoredFields fields = ignorableFields(bean);
+    var spellings = new Spellings.Builder(existIn(bean.getClassInfo(), config), fields);
     standard.properties().forEachRemaining(each -> add(each, config, spellings));
+    stream(bean.getClassInfo().fields())
+        .filter(each -> config.getAnnotationIntrospector().hasIgnoreMarker(each))
+        .map(AnnotatedMember::getName)
+        .filter(fields::hasOtherName)
+        .forEach(spellings::addIgnored);
     bean.getIgnoredPropertyNames().forEach(spellings::addIgnored);
     ignoredIn(bean.getClassInfo(), config)
         .findIgnoredForDeserialization()
         .forEach(spellings::addIgnored);
     return spellings.build();
+  }
+
+  /** An annotation on an accessor asks for its field, even if the Java field is ignored. */
+  private static IgnoredFields ignorableFields(BeanDescription bean) {
+    var fields =
+        new IgnoredFields(
+            stream(bean.getClassInfo().fields()).map(AnnotatedMember::getName).toList());
+    for (BeanPropertyDefinition each : bean.findProperties()) {
+      if (hasOnlyMisnamedGetter(each)) {
+        fields.addWithoutSetter(each.getName());
+      } else if (!each.isExplicitlyIncluded()) {
+        fields.addDerived(each.getName(), each.getInternalName());
+      }
+    }
+    return fields;
   }
 
   /** Returns the names that a field tells Jackson to ignore in its value. */
@@ -66,10 +88,14 @@ final class DataFields {
   /** The class may ignore "admin", which Jackson does not connect with the field isAdmin. */
   static boolean isIgnoredAsGetter(
       BeanPropertyDefinition field, AnnotatedClass owner, MapperConfig<?> config) {
+    return ignoredIn(owner, config).findIgnoredForDeserialization().stream()
+            .anyMatch(each -> Spellings.areAlike(each, field.getName()))
+        && hasOnlyMisnamedGetter(field);
+  }
+
+  private static boolean hasOnlyMisnamedGetter(BeanPropertyDefinition field) {
     return !field.hasConstructorParameter()
         && field.hasGetter()
-        && ignoredIn(owner, config).findIgnoredForDeserialization().stream()
-            .anyMatch(each -> Spellings.areAlike(each, field.getName()))
         && Getters.fieldWithoutSetter(field.getGetter().getMember()) != null;
   }
 
