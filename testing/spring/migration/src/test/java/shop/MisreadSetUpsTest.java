@@ -1,12 +1,19 @@
 package shop;
 
 import static io.floatvalve.testkit.Eventually.eventually;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.rabbitmq.client.GetResponse;
+import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
 import io.floatvalve.Messaging;
+import io.floatvalve.MessagingException;
 import io.floatvalve.Publisher;
 import io.floatvalve.spring.FloatvalveListener;
 import io.floatvalve.spring.JsonCodecs;
@@ -21,6 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
@@ -61,6 +69,25 @@ final class MisreadSetUpsTest extends SwitchFixture {
   sealed interface Event {}
 
   record Lost(String reason) implements Event {}
+
+  static class Letter {
+    public String to = "Ada";
+
+    @Override
+    public String toString() {
+      return getClass().getSimpleName() + " to " + to;
+    }
+  }
+
+  static final class InsuredLetter extends Letter {
+    public int euros = 500;
+  }
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+  @JsonSubTypes(@JsonSubTypes.Type(Express.class))
+  interface Tariff {}
+
+  record Express(int hours) implements Tariff {}
 
   abstract static class Ours<T> {
     @FloatvalveListener(QUEUE)
@@ -105,6 +132,10 @@ final class MisreadSetUpsTest extends SwitchFixture {
 
   static class Events extends Ours<Event> {}
 
+  static class Letters extends Ours<Letter> {}
+
+  static class Tariffs extends Ours<Tariff> {}
+
   static class LostParcels extends Ours<Lost> {}
 
   static class AnyObjects extends Ours<Object> {}
@@ -148,8 +179,13 @@ final class MisreadSetUpsTest extends SwitchFixture {
   }
 
   private static MessageConverter mapping(String id) {
+    return mapping(Map.of(id, Lost.class));
+  }
+
+  private static MessageConverter mapping(Map<String, Class<?>> byId) {
     var types = new DefaultClassMapper();
-    types.setIdClassMapping(new HashMap<>(Map.of(id, Lost.class)));
+    types.setTrustedPackages("shop");
+    types.setIdClassMapping(new HashMap<>(byId));
     types.afterPropertiesSet();
     MessageConverter converter = JsonConverter.withOwnMapper();
     new BeanWrapperImpl(converter).setPropertyValue("classMapper", types);
@@ -237,6 +273,9 @@ final class MisreadSetUpsTest extends SwitchFixture {
         new Harmless(JsonConverter.withDottedNames(), Labels.class, new Label("a", "A-17")),
         new Harmless(JsonConverter.withDottedNames(), Receipts.class, new Receipt("A-17")),
         new Harmless(mapping("Lost"), Events.class, lost),
+        new Harmless(mapping(Map.of()), Events.class, lost),
+        new Harmless(mapping(Map.of()), Tariffs.class, new Express(12)),
+        new Harmless(mapping(Map.of()), Maps.class, lost, Map.of("reason", "rain")),
         new Harmless(mapping("parcel.lost"), LostParcels.class, lost),
         new Harmless(JsonConverter.withOwnMapper(), Maps.class, lost, Map.of("reason", "rain")),
         new Harmless(JsonConverter.withOwnMapper(), Arrays.class, List.of("a")));
@@ -246,6 +285,79 @@ final class MisreadSetUpsTest extends SwitchFixture {
   @MethodSource("noDifferences")
   void whatBothRead_starts(Harmless row) {
     assertReceives(application(row.converter).withBean(row.listener), row.sent, row.received);
+  }
+
+  private static MessageConverter preferringTypeIds() {
+    MessageConverter converter = JsonConverter.thatTrusts("shop");
+    new BeanWrapperImpl(converter).setPropertyValue("typePrecedence", "TYPE_ID");
+    return converter;
+  }
+
+  static Stream<MessageConverter> convertersThatChooseClasses() {
+    return Stream.of(mapping(Map.of()), preferringTypeIds());
+  }
+
+  @ParameterizedTest
+  @MethodSource("convertersThatChooseClasses")
+  void messageThatSpringWouldReadAsASubclass_cannotBeDecoded_butTheOthersCan(
+      MessageConverter converter) throws IOException {
+    String dead = client.declare(queue + ".dead", Map.of());
+    application(converter)
+        .withPropertyValues(property("dead-letter=" + dead))
+        .withBean(Letters.class)
+        .run(
+            context -> {
+              context.getBean(RabbitTemplate.class).convertAndSend(queue, new InsuredLetter());
+              context.getBean(RabbitTemplate.class).convertAndSend(queue, new Letter());
+              sendLetter(Map.of());
+              sendLetter(Map.of("__TypeId__", "other.service.Letter"));
+              sendLetter(Map.of("__TypeId__", Parcel.class.getName()));
+
+              eventually().until(() -> GOT.size() + client.count(dead) == 5);
+              assertThat(GOT).map(Object::toString).hasSize(4).containsOnly("Letter to Ada");
+              GetResponse letter = client.channel.basicGet(dead, true);
+              assertThat(letter.getBody()).asString(UTF_8).contains("500");
+              assertThat(letter.getProps().getHeaders().toString())
+                  .contains("InsuredLetter", "Codec<Letter>");
+            });
+  }
+
+  private void sendLetter(Map<String, Object> headers) throws Exception {
+    var json = PlainClient.text().contentType("application/json").headers(headers);
+    client.send("", queue, json, List.of("{\"to\":\"Ada\"}"));
+  }
+
+  enum LetterReader {
+    CONVERTER_THAT_TAKES_THE_PARAMETER,
+    CONVERTER_THAT_IS_NOT_PRIMARY,
+    CODEC_BEAN
+  }
+
+  static class LetterCodec {
+    @Bean
+    Codec<Letter> letters(JsonCodecs json) {
+      return json.of(Letter.class);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void subclass_isReadAsTheParameter_ifTheApplicationHasChosenThat(LetterReader reader) {
+    var application =
+        switch (reader) {
+          case CONVERTER_THAT_TAKES_THE_PARAMETER -> application(JsonConverter.thatTrusts("shop"));
+          case CONVERTER_THAT_IS_NOT_PRIMARY -> besidePrimaryConverter(mapping(Map.of()));
+          case CODEC_BEAN ->
+              application(mapping(Map.of())).withUserConfiguration(LetterCodec.class);
+        };
+
+    application
+        .withBean(Letters.class)
+        .run(
+            context -> {
+              context.getBean(RabbitTemplate.class).convertAndSend(queue, new InsuredLetter());
+              eventually().untilAsserted(() -> assertThat(GOT).hasToString("[Letter to Ada]"));
+            });
   }
 
   @Test
@@ -260,16 +372,53 @@ final class MisreadSetUpsTest extends SwitchFixture {
         SHIPMENT);
   }
 
-  @Test
-  void converterThatSpringBootDoesNotUse_failsNothing() {
-    application(JsonConverter.withDottedNames())
+  private ApplicationContextRunner besidePrimaryConverter(MessageConverter converter) {
+    return application(converter)
         .withBean(
             "primary",
             MessageConverter.class,
             JsonConverter::withOwnMapper,
-            bean -> bean.setPrimary(true))
+            bean -> bean.setPrimary(true));
+  }
+
+  @Test
+  void converterThatSpringBootDoesNotUse_failsNothing() {
+    besidePrimaryConverter(JsonConverter.withDottedNames())
         .withBean(Shipments.class)
-        .run(context -> assertThat(context).hasNotFailed());
+        .run(
+            context -> {
+              assertThat(context).hasNotFailed();
+              publishLater(context, context.getBean(JsonCodecs.class).of(Shipment.class), SHIPMENT);
+              eventually().untilAsserted(() -> assertThat(GOT).containsExactly(SHIPMENT));
+            });
+  }
+
+  private <T> void publishLater(ApplicationContext context, Codec<T> codec, T value) {
+    try (var publisher = context.getBean(Messaging.class).publisher(queue, codec).open()) {
+      publisher.publish(value);
+    }
+  }
+
+  @Test
+  void publisherWithOtherNamesThanTheTemplate_cannotBeOpenedAfterTheStart_butTheOthersCan() {
+    MessageConverter converter = JsonConverter.withSnakeCase();
+    application(converter)
+        .run(
+            context -> {
+              JsonCodecs json = context.getBean(JsonCodecs.class);
+              for (int i = 0; i < 2; i++) {
+                assertThatThrownBy(() -> publishLater(context, json.of(Shipment.class), SHIPMENT))
+                    .isInstanceOf(MessagingException.class)
+                    .hasMessageContainingAll(
+                        "'tracking_id' instead of 'trackingId'", "JsonCodecs.using(mapper)");
+              }
+
+              publishLater(context, json.of(Label.class), new Label("a", "A-17"));
+              publishLater(context, codecsOf(converter).of(Parcel.class), new Parcel("B-2"));
+              assertThat(client.take(queue, 2))
+                  .containsExactly(
+                      "{\"text\":\"a\",\"tracking\":\"A-17\"}", "{\"tracking_id\":\"B-2\"}");
+            });
   }
 
   static class Publishing {

@@ -20,26 +20,24 @@ import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 
 /**
  * Compares listeners and publishers with the application's {@code MessageConverter} beans, which
- * Floatvalve does not use. A difference fails the start if it shows for the class of the payload,
- * and if the converter is the one that Spring Boot gives to spring-rabbit. Otherwise, it is logged.
+ * Floatvalve does not use. A difference is an error if it shows for the class of the payload, and
+ * if the converter is the one that Spring Boot gives to spring-rabbit. Otherwise, it is logged.
  */
 public record ConverterCheck(ConfigurableListableBeanFactory beans) {
   private static final String CHOOSE_MAPPER =
       "Add the bean `JsonCodecs.using(mapper)` with the converter's mapper. To keep the other names, give it the application's mapper instead";
 
   /** Throws if a publisher writes other names than the application's templates do. */
-  public void requireSameNames(List<MapperCodec<?>> published) {
-    for (MapperCodec<?> codec : published) {
-      for (JsonConverter converter : jsonConverters()) {
-        for (Difference first : converter.otherNames(codec).stream().limit(1).toList()) {
-          String problem =
-              "A publisher of %s would write other JSON than RabbitTemplate: %s. %s."
-                  .formatted(codec.type().getTypeName(), describe(converter, first), CHOOSE_MAPPER);
-          if (isDefault(converter)) {
-            throw new MessagingException(problem, null);
-          }
-          LoggerFactory.getLogger(ConverterCheck.class).warn("{}", problem);
+  public void requireSameNames(MapperCodec<?> codec) {
+    for (JsonConverter converter : jsonConverters()) {
+      for (Difference first : converter.otherNames(codec).stream().limit(1).toList()) {
+        String problem =
+            "A publisher of %s would write other JSON than RabbitTemplate: %s. %s."
+                .formatted(codec.type().getTypeName(), describe(converter, first), CHOOSE_MAPPER);
+        if (isDefault(converter)) {
+          throw new MessagingException(problem, null);
         }
+        LoggerFactory.getLogger(ConverterCheck.class).warn("{}", problem);
       }
     }
   }
@@ -155,6 +153,20 @@ public record ConverterCheck(ConfigurableListableBeanFactory beans) {
                 converter.name(),
                 missed.isEmpty() ? "If it chooses subclasses" : "To map " + missed.get(0),
                 type.getSimpleName()));
+  }
+
+  /** A type ID needs no mapping if it is the name of a class, so only a message can show it. */
+  Decoding requiringChosenClass(Class<?> type, Decoding json) {
+    if (Modifier.isFinal(type.getModifiers())
+        || type.getName().startsWith("java.") // any map or list holds the whole JSON
+        || new MessagingBeans(beans).isPrimaryOnPulsar()) {
+      return json;
+    }
+    return jsonConverters().stream()
+        .filter(each -> isDefault(each) && each.mayChooseClasses())
+        .<Decoding>map(each -> new ChosenClassDecoding(each, type, json))
+        .findFirst()
+        .orElse(json);
   }
 
   private static boolean hasTypeInfo(Class<?> type) {

@@ -2,6 +2,8 @@ package io.floatvalve.spring.internal.argument;
 
 import static io.floatvalve.spring.internal.connection.BootBeans.field;
 
+import io.floatvalve.Message;
+import io.floatvalve.internal.codec.Subclasses;
 import io.floatvalve.spring.internal.json.FieldNames;
 import io.floatvalve.spring.internal.json.MapperCodec;
 import java.util.List;
@@ -15,7 +17,7 @@ import org.springframework.amqp.support.converter.ClassMapper;
 import org.springframework.amqp.support.converter.MessageConverter;
 
 /** Reads the settings of one of Spring AMQP's converters for JSON, of Jackson 2 or 3. */
-record JsonConverter(String name, MessageConverter converter) {
+record JsonConverter(String name, MessageConverter converter, ClassMapper classMapper) {
   /** Compared by name, because each version of Spring AMQP has only some of them. */
   private static final Set<String> CLASSES =
       Set.of(
@@ -24,7 +26,7 @@ record JsonConverter(String name, MessageConverter converter) {
 
   static Optional<JsonConverter> of(String name, MessageConverter converter) {
     return CLASSES.contains(converter.getClass().getName())
-        ? Optional.of(new JsonConverter(name, converter))
+        ? Optional.of(new JsonConverter(name, converter, classMapperOf(converter)))
         : Optional.empty();
   }
 
@@ -35,7 +37,7 @@ record JsonConverter(String name, MessageConverter converter) {
   /** Returns the subclasses that the type IDs of its mapping choose for this parameter. */
   Map<String, Class<?>> mappedSubclasses(Class<?> parameter) {
     Map<String, Class<?>> chosen = new TreeMap<>();
-    if (field(classMapper(), "idClassMapping") instanceof Map<?, ?> mapping) {
+    if (field(classMapper, "idClassMapping") instanceof Map<?, ?> mapping) {
       for (Object id : mapping.keySet()) {
         MessageProperties properties = new MessageProperties();
         properties.setInferredArgumentType(parameter);
@@ -43,7 +45,7 @@ record JsonConverter(String name, MessageConverter converter) {
         if (mapping.get(id) instanceof Class<?> type
             && type != parameter
             && parameter.isAssignableFrom(type)
-            && classMapper().toClass(properties) == type) {
+            && classMapper.toClass(properties) == type) {
           chosen.put(id.toString(), type);
         }
       }
@@ -51,13 +53,31 @@ record JsonConverter(String name, MessageConverter converter) {
     return chosen;
   }
 
+  /** Returns the subclass that the converter chooses for this message, or else the parameter. */
+  Class<?> chosenClass(Class<?> parameter, Message message) {
+    MessageProperties properties = new MessageProperties();
+    properties.setInferredArgumentType(parameter);
+    properties.setType(message.type());
+    properties.getHeaders().putAll(message.headers());
+    properties
+        .getHeaders()
+        .computeIfPresent("__TypeId__", (name, any) -> Subclasses.typeId(message));
+    try {
+      Class<?> chosen = classMapper.toClass(properties);
+      return parameter.isAssignableFrom(chosen) ? chosen : parameter;
+    } catch (
+        RuntimeException e) { // the class is unknown or not trusted, as that of another service
+      return parameter;
+    }
+  }
+
   boolean mayChooseClasses() {
     return field(converter, "classMapper") != null
         || Boolean.TRUE.equals(field(converter, "typeMapperSet"))
-        || String.valueOf(field(classMapper(), "typePrecedence")).equals("TYPE_ID");
+        || String.valueOf(field(classMapper, "typePrecedence")).equals("TYPE_ID");
   }
 
-  private ClassMapper classMapper() {
+  private static ClassMapper classMapperOf(MessageConverter converter) {
     return (ClassMapper)
         Objects.requireNonNullElse(
             field(converter, "classMapper"), field(converter, "javaTypeMapper"));

@@ -45,8 +45,11 @@ public record ListenerCodecs(ConfigurableListableBeanFactory beans) {
       return JsonStrings::bytes;
     }
     Codec<?> json = json(type.getType());
+    Decoding checked = json::decode;
     if (jsonConverter) {
-      new ConverterCheck(beans).compareJson(listener, json);
+      var check = new ConverterCheck(beans);
+      check.compareJson(listener, json);
+      checked = check.requiringChosenClass(type.toClass(), checked);
     }
     if (JsonMessages.cannotCreate(type.toClass(), json)) {
       listener.warn(
@@ -54,7 +57,7 @@ public record ListenerCodecs(ConfigurableListableBeanFactory beans) {
                   + " sealed type. Make it sealed, or add @JsonTypeInfo")
               .formatted(type.toClass().getName()));
     }
-    Decoding single = PlainTextDecoding.orElse(type.toClass(), json::decode);
+    Decoding single = PlainTextDecoding.orElse(type.toClass(), checked);
     return listener.takesBatch()
         ? JsonArray.orElse(
             listener,
