@@ -413,11 +413,10 @@ final class MisreadSetUpsTest extends SwitchFixture {
                         "'tracking_id' instead of 'trackingId'", "JsonCodecs.using(mapper)");
               }
 
-              publishLater(context, json.of(Label.class), new Label("a", "A-17"));
+              publishLater(context, json.of(Lost.class), new Lost("rain"));
               publishLater(context, codecsOf(converter).of(Parcel.class), new Parcel("B-2"));
               assertThat(client.take(queue, 2))
-                  .containsExactly(
-                      "{\"text\":\"a\",\"tracking\":\"A-17\"}", "{\"tracking_id\":\"B-2\"}");
+                  .containsExactly("{\"reason\":\"rain\"}", "{\"tracking_id\":\"B-2\"}");
             });
   }
 
