@@ -48,8 +48,7 @@ public final class TemplateSends implements BeanPostProcessor {
         && ApplicationFactory.of(factory).filter(each -> !each.overridesConnecting()).isPresent()) {
       factory.addChannelListener((channel, unused) -> share(factory, channel.getConnection()));
       // After a loss, Spring reopens a channel that is in use without telling that listener.
-      factory.addConnectionListener(
-          opened -> share(factory, asSeenByChannels(opened.getDelegate())));
+      factory.addConnectionListener(opened -> share(factory, asSeenByChannels(opened)));
       var client = factory.getRabbitConnectionFactory();
       MetricsCollector collector =
           Objects.requireNonNullElseGet(client.getMetricsCollector(), NoOpMetricsCollector::new);
@@ -70,7 +69,9 @@ public final class TemplateSends implements BeanPostProcessor {
     }
   }
 
-  private static @Nullable Connection asSeenByChannels(@Nullable Connection connection) {
+  private static @Nullable Connection asSeenByChannels(
+      org.springframework.amqp.rabbit.connection.@Nullable Connection ofSpring) {
+    Connection connection = ofSpring == null ? null : ofSpring.getDelegate();
     return connection instanceof AutorecoveringConnection outer ? outer.getDelegate() : connection;
   }
 
