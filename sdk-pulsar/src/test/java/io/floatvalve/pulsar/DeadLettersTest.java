@@ -119,32 +119,18 @@ final class DeadLettersTest {
     BrokerFixture.send(node, dead, 0, 20);
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       var seen = new AtomicInteger();
-      var counted = new AtomicInteger();
-      var letters =
-          messaging
-              .deadLetters(dead)
-              .subscription("s")
-              .listener(
-                  new DeadLetters.Listener() {
-                    @Override
-                    public void deleted() {
-                      counted.incrementAndGet();
-                    }
-                  });
+      var letters = messaging.deadLetters(dead).subscription("s");
 
-      try {
-        letters.delete(
-            each -> {
-              if (seen.incrementAndGet() == 20) {
-                node.rest().unloadTopic(dead);
-              }
-            });
-        assertThat(counted).hasValue(20);
-      } catch (MessagingException withoutConnection) {
-        assertThat(seen).hasValue(20);
-      }
+      long deleted =
+          letters.delete(
+              each -> {
+                if (seen.incrementAndGet() == 20) {
+                  node.rest().unloadTopic(dead);
+                }
+              });
 
-      eventually().until(() -> BrokerFixture.backlog(node, dead) <= 20 - counted.get());
+      assertThat(deleted).isEqualTo(20);
+      assertThat(BrokerFixture.backlog(node, dead)).isZero();
     }
   }
 

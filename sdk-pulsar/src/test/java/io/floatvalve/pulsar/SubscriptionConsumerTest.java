@@ -352,6 +352,7 @@ final class SubscriptionConsumerTest {
                 if (new String(message.getData(), UTF_8).equals("25")) {
                   BrokerFixture.block(requeued);
                 }
+                return message;
               });
       ReceiveLink link =
           fixture.open(

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import org.apache.pulsar.client.api.Message;
-import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +47,7 @@ final class OtherSubscriptions {
   private final String topic;
   private final String own;
   private final Map<List<String>, Exists> cache = new HashMap<>();
-  private final List<MessageId> redundant = new ArrayList<>();
+  private final List<Letter> redundant = new ArrayList<>();
   private boolean ownIsOfAConsumer; // and not, for example, of an archive that wants everything
 
   OtherSubscriptions(PulsarClient client, String topic, String own) {
@@ -78,13 +77,13 @@ final class OtherSubscriptions {
         && TopicNames.full(topic).equals(letter.getProperty(FailureProperties.KEPT_IN))
         && exists(topic, keeper) == Exists.YES
         && redundant.size() < MAX_REDUNDANT) {
-      redundant.add(letter.getMessageId());
+      redundant.add(Letter.of(letter));
       ownIsOfAConsumer = ownIsOfAConsumer || exists(TopicNames.full(origin), own) == Exists.YES;
     }
   }
 
   /** Returns the dead letters that this subscription need not keep. */
-  List<MessageId> redundant() {
+  List<Letter> redundant() {
     return ownIsOfAConsumer ? redundant : List.of();
   }
 
@@ -104,7 +103,7 @@ final class OtherSubscriptions {
 
   private Exists ask(String on, String subscription) throws TimeoutException, InterruptedException {
     try {
-      BacklogReader.await(Seek.requireSubscription(client, on, subscription));
+      Responses.await(Seek.requireSubscription(client, on, subscription));
       return Exists.YES;
     } catch (ExecutionException e) {
       return ClientErrors.openFailureKind(ClientErrors.cause(e)) == Kind.NOT_FOUND

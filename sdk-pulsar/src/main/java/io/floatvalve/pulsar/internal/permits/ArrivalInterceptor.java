@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar.internal.permits;
 
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.ConsumerInterceptor;
 import org.apache.pulsar.client.api.Message;
@@ -9,16 +10,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Calls a function for each message that arrives from the broker, on a thread of Pulsar's client,
- * just before the message is added to the receive queue. The consumer uses it to record the arrival
- * time and to wake the engine. A {@code messageListener} would not do, because it takes the message
- * out of the queue, and the client then requests another one.
+ * and adds its result to the receive queue. The consumer uses it to record the arrival time and to
+ * wake the engine. A {@code messageListener} would not do, because it takes the message out of the
+ * queue, and the client then requests another one.
  */
-public record ArrivalInterceptor(java.util.function.Consumer<Message<byte[]>> arrival)
+public record ArrivalInterceptor(UnaryOperator<Message<byte[]>> arrival)
     implements ConsumerInterceptor<byte[]> {
   @Override
   public Message<byte[]> onArrival(Consumer<byte[]> consumer, Message<byte[]> message) {
-    arrival.accept(message);
-    return message;
+    return arrival.apply(message);
   }
 
   @Override
