@@ -29,8 +29,8 @@ final class DeadLetterHeaders {
           new Type("byte", Byte.class, Byte::valueOf),
           new Type("short", Short.class, Short::valueOf),
           new Type("long", Long.class, Long::valueOf),
-          new Type("float", Float.class, Float::valueOf),
-          new Type("double", Double.class, Double::valueOf),
+          new Type("float", Float.class, text -> inRange(Float.valueOf(text), text)),
+          new Type("double", Double.class, text -> inRange(Double.valueOf(text), text)),
           new Type("decimal", BigDecimal.class, BigDecimal::new),
           new Type("time", Instant.class, DeadLetterHeaders::parseTime),
           new Type("base64", byte[].class, text -> Base64.getDecoder().decode(text)));
@@ -86,7 +86,7 @@ final class DeadLetterHeaders {
       return list.stream().map(DeadLetterHeaders::valueFromJson).toList();
     }
     if (!(value instanceof Map<?, ?> typed)) {
-      return value;
+      return inRange(value, "");
     }
     if (typed.size() == 1 && typed.get(MAP) instanceof Map<?, ?> map) {
       return convert(map, DeadLetterHeaders::valueFromJson);
@@ -94,10 +94,21 @@ final class DeadLetterHeaders {
     for (Type type : TYPES) {
       Object text = typed.get(type.name());
       if (typed.size() == 1 && text != null) {
-        return type.parser().apply(text.toString());
+        return type.parser().apply(inRange(text, "").toString());
       }
     }
     throw new IllegalArgumentException("unknown type");
+  }
+
+  /** A floating-point number that is too large is parsed as infinity, without an error. */
+  private static Object inRange(Object parsed, String text) {
+    boolean infinite =
+        (parsed instanceof Double wide && wide.isInfinite())
+            || (parsed instanceof Float narrow && narrow.isInfinite());
+    if (infinite && !text.contains("Infinity")) {
+      throw new IllegalArgumentException("out of range");
+    }
+    return parsed;
   }
 
   private static Map<String, Object> convert(Map<?, ?> map, UnaryOperator<Object> values) {

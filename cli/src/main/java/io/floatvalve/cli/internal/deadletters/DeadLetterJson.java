@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.CharacterCodingException;
@@ -37,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class DeadLetterJson {
   private static final int MAX_UNZIPPED_BYTES = 16 << 20;
 
-  /** A replay does not send these fields, so other tools may write them in any way. */
+  /** A replay does not send these fields, so other tools may spell their names in any way. */
   private static final Pattern NOT_REPLAYED = Pattern.compile("(?i)attempts|failed[-_ ]?at");
 
   private final Map<String, Object> fields;
@@ -135,8 +136,8 @@ final class DeadLetterJson {
             json.removeMessage(),
             json.removeText("origin"),
             Objects.requireNonNullElse(json.removeText("reason"), ""),
-            json.fields.get("attempts") instanceof Integer attempts ? attempts : 0,
-            timeOrNull(json.fields.get("failedAt")));
+            json.attempts(),
+            json.failedAt());
     json.fields.keySet().removeIf(NOT_REPLAYED.asMatchPredicate());
     if (!json.fields.isEmpty()) {
       throw new IllegalArgumentException(
@@ -145,11 +146,29 @@ final class DeadLetterJson {
     return letter;
   }
 
-  private static @Nullable Instant timeOrNull(@Nullable Object value) {
+  /** Other tools write 5 as "5" or 5.0, and a missing value as an empty string. */
+  private int attempts() {
+    String text = fields.getOrDefault("attempts", "").toString().strip();
     try {
-      return value instanceof String text ? DeadLetterHeaders.parseTime(text) : null;
+      return text.isEmpty() ? 0 : new BigDecimal(text).intValueExact();
+    } catch (NumberFormatException | ArithmeticException e) {
+      throw new IllegalArgumentException("the field 'attempts' must be a whole number");
+    }
+  }
+
+  /**
+   * Returns null for a time whose zone or unit would be a guess, as other tools write it. {@code
+   * --since} and {@code --until} report how many messages have no time.
+   */
+  private @Nullable Instant failedAt() {
+    String text = fields.getOrDefault("failedAt", "").toString().strip();
+    if (!text.isEmpty() && text.chars().noneMatch(Character::isDigit)) {
+      throw new IllegalArgumentException("the field 'failedAt' must be a time");
+    }
+    try {
+      return DeadLetterHeaders.parseTime(text);
     } catch (DateTimeException e) {
-      return null; // --since and --until report how many messages have no time
+      return null;
     }
   }
 

@@ -41,6 +41,7 @@ final class DeadLetterJsonTest {
         Message.of(Arrays.copyOf(zipped, zipped.length + 3)),
         Message.builder("\ufeff\033[2J\177\u009b\u202e\udb40\udc41\n\"ü😀".getBytes(UTF_8))
             .header("\033", List.of((byte) 1, (short) 2, 3, Long.MAX_VALUE, 0.1f, Double.NaN, true))
+            .header("infinite", List.of(Float.NEGATIVE_INFINITY, Double.POSITIVE_INFINITY))
             .header("map", Map.of("long", "7", "at", Instant.EPOCH, "bytes", new byte[] {1}))
             .header("decimal", new BigDecimal("1.50"))
             .key("k")
@@ -150,6 +151,14 @@ final class DeadLetterJsonTest {
     assertThat(filtered.out() + filtered.err()).contains("without a time of failure");
   }
 
+  @ParameterizedTest
+  @CsvSource({"5,5", "5.0,5", "\"5\",5", "\"\",0"})
+  void attempts_areReadAsOtherToolsWriteThem(String json, int expected) throws IOException {
+    String line = "{\"failedAt\":\"\",\"attempts\":" + json + "," + GOOD.substring(1);
+
+    assertThat(read(line).get(0).attempts()).isEqualTo(expected);
+  }
+
   @Test
   void gzipPayload_isWrittenAsText() throws IOException {
     Message zipped = Message.of(DeadLetterTextTest.gzip("order"));
@@ -191,6 +200,17 @@ final class DeadLetterJsonTest {
           {"origin":"o","payload":"a","priority":256}            | priority
           {"origin":"o","payload":"a","timestamp":"s3cret"}      | timestamp
           {"origin":"o","payload":"a","headers":{"n":{"long":"s3cret"}}} | header 'n'
+          {"origin":"o","payload":"a","attempts":"s3cret"}       | field 'attempts'
+          {"origin":"o","payload":"a","attempts":2.5}            | field 'attempts'
+          {"origin":"o","payload":"a","attempts":4294967297}     | field 'attempts'
+          {"origin":"o","payload":"a","attempts":true}           | field 'attempts'
+          {"origin":"o","payload":"a","failedAt":"n/a"}          | field 'failedAt'
+          {"origin":"o","payload":"a","failedAt":false}          | field 'failedAt'
+          {"origin":"o","payload":"a","persistent":"n/a"}        | field 'persistent'
+          {"origin":"o","payload":"a","expiration":"n/a"}        | field 'expiration'
+          {"origin":"o","payload":"a","headers":{"n":1e999}}     | header 'n'
+          {"origin":"o","payload":"a","headers":{"n":{"float":"1e99"}}} | header 'n'
+          {"origin":"o","payload":"a","headers":{"n":{"double":1e999}}} | header 'n'
           {"payload":"a"}                                        | --default-origin
           """)
   void damagedLine_isNamedBeforeAnyConnection(String line, String cause) throws IOException {
