@@ -1,6 +1,7 @@
 package io.floatvalve.internal.util;
 
 import io.floatvalve.Message;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,33 @@ public final class MessageBytes {
   public static int of(Message message) {
     long bytes = message.payload().length + ofHeaders(message.headers());
     return (int) Math.min(Integer.MAX_VALUE, bytes);
+  }
+
+  /** Names the size of each part that a message has, because any of them can make it too large. */
+  public static String describe(Message message) {
+    long properties =
+        lengthOf(
+            message.contentType(),
+            message.contentEncoding(),
+            message.type(),
+            message.appId(),
+            message.messageId(),
+            message.correlationId(),
+            message.replyTo());
+    return "the payload has "
+        + message.payload().length
+        + " bytes"
+        + describePart("the headers", ofHeaders(message.headers()))
+        + describePart("the key", lengthOf(message.key()))
+        + describePart("the other properties", properties);
+  }
+
+  private static long lengthOf(@Nullable String... texts) {
+    return Arrays.stream(texts).mapToLong(each -> each == null ? 0 : each.length()).sum();
+  }
+
+  private static String describePart(String name, long bytes) {
+    return bytes == 0 ? "" : ", " + name + " about " + bytes;
   }
 
   public static long ofHeaders(Map<?, ?> headers) {
