@@ -92,7 +92,11 @@ public final class SubscribedTopic {
   private CompletableFuture<Void> startAttempt(CompletableFuture<List<String>> lookup) {
     CompletableFuture<Void> started =
         lookup
-            .thenCompose(this::subscribe)
+            .thenCompose(
+                found ->
+                    firstConsumer.isDone()
+                        ? subscribe(found)
+                        : subscription.subscribeFirst(name, found, () -> subscribe(found)))
             .handle(
                 (nothing, error) -> {
                   endAttempt(error == null ? null : ClientErrors.cause(error));

@@ -32,14 +32,15 @@ public final class MissingTopic {
   }
 
   /** Records the answer of a lookup that began after this many creations, and returns its error. */
-  public synchronized BrokerException record(String topic, long creations) {
+  public synchronized BrokerException record(String why, long creations) {
     validUntilNanos = System.nanoTime() + (answer == null ? 0 : VALID_NANOS);
     creationsBefore = creations;
-    answer = new BrokerException(Kind.NO_ROUTE, explain(topic), null);
+    answer = new BrokerException(Kind.NO_ROUTE, why, null);
     return answer;
   }
 
-  private static String explain(String topic) {
+  /** Returns the usual reason for {@link #record}. */
+  public static String explain(String topic) {
     return String.format(
         "the topic %1$s does not exist, and declare does not create one, because a topic without a"
             + " subscription keeps no message. If the name is right, start its consumer first, or"
