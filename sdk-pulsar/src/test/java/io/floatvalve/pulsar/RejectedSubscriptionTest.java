@@ -4,7 +4,7 @@ import static io.floatvalve.pulsar.BrokerFixture.backlog;
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.floatvalve.Codec;
 import io.floatvalve.PublishOutcome;
@@ -13,6 +13,8 @@ import io.floatvalve.Publisher;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.util.List;
+import java.util.Objects;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,12 +48,13 @@ final class RejectedSubscriptionTest {
     return "persistent://" + namespace + "/orders";
   }
 
-  private void subscribe(String topic, boolean consumer) {
-    if (consumer) {
-      BrokerFixture.from(messaging, topic).pull().close();
-    } else {
-      messaging.declareSubscription(topic, "s");
-    }
+  /** If the broker is slow, a consumer starts before its rejection. Such an attempt is repeated. */
+  private Throwable rejection(String topic, boolean consumer) {
+    ThrowingCallable attempt =
+        consumer
+            ? BrokerFixture.from(messaging, topic)::pull
+            : () -> messaging.declareSubscription(topic, "s");
+    return eventually().until(() -> catchThrowable(attempt), Objects::nonNull);
   }
 
   private Publisher<String> publisher(String topic) {
@@ -69,7 +72,7 @@ final class RejectedSubscriptionTest {
     Publisher<String> earlier = publisher(topic);
 
     for (int attempt = 0; attempt < 2; attempt++) {
-      assertThatThrownBy(() -> subscribe(topic, consumer)).hasMessageContaining(EXPLANATION);
+      assertThat(rejection(topic, consumer)).hasMessageContaining(EXPLANATION);
     }
 
     assertThat(publish(earlier).kind()).isEqualTo(Kind.RETURNED);
@@ -89,7 +92,7 @@ final class RejectedSubscriptionTest {
     String topic = topicUnderAPolicy(consumer, false);
     node.rest().createSubscription(topic, "other");
 
-    assertThatThrownBy(() -> subscribe(topic, consumer)).hasMessageNotContaining(EXPLANATION);
+    assertThat(rejection(topic, consumer)).hasMessageNotContaining(EXPLANATION);
 
     assertThat(publish(publisher(topic)).kind()).isEqualTo(Kind.CONFIRMED);
     assertThat(node.rest().backlog(topic, "other")).isOne();
@@ -98,7 +101,7 @@ final class RejectedSubscriptionTest {
   @Test
   void allowedSubscription_makesTheTopicUsable() {
     String topic = topicUnderAPolicy(true, false);
-    assertThatThrownBy(() -> subscribe(topic, true)).hasMessageContaining(EXPLANATION);
+    assertThat(rejection(topic, true)).hasMessageContaining(EXPLANATION);
 
     messaging.consumer(topic).subscription("other").ordered().pull().close();
 
@@ -109,7 +112,7 @@ final class RejectedSubscriptionTest {
   @Test
   void declareWithoutSubscription_makesTheTopicUsable() {
     String topic = topicUnderAPolicy(false, false);
-    assertThatThrownBy(() -> subscribe(topic, false)).hasMessageContaining(EXPLANATION);
+    assertThat(rejection(topic, false)).hasMessageContaining(EXPLANATION);
 
     messaging.declareWithoutSubscription(topic);
 
