@@ -69,6 +69,7 @@ public final class TemplateSends implements BeanPostProcessor {
     }
   }
 
+  /** With automatic recovery, a channel names the inner connection, which has no public getter. */
   private static @Nullable Connection asSeenByChannels(
       org.springframework.amqp.rabbit.connection.@Nullable Connection ofSpring) {
     Connection connection = ofSpring == null ? null : ofSpring.getDelegate();
