@@ -23,7 +23,11 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -249,6 +253,34 @@ final class LongNamesTest {
 
     publisher.publish("through both connections");
     eventually().until(() -> handled.contains("through both connections"));
+  }
+
+  @Test
+  void questions_leaveTheLastConnectionToOthers() throws Exception {
+    connect("v");
+    node.callErlang(USERS, "set_user_limits", user, "{\"max-connections\": 2}", "test");
+    String queue = "订".repeat(15);
+    declare(queue, "classic", "dead");
+    AtomicBoolean asking = new AtomicBoolean(true);
+    CompletableFuture<Void> questions =
+        CompletableFuture.runAsync(
+            () -> {
+              for (int i = 0; i < 1_000 && asking.get(); i++) { // as in the start of a service
+                messaging.declare(queue);
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
+              }
+            });
+    try {
+      eventually()
+          .until(() -> !frames.methods("queue.declare").isEmpty() && proxy.connections() == 2);
+
+      messaging.publisher(queue, Codec.text()).open().publish("needs the second connection");
+    } finally {
+      asking.set(false);
+    }
+
+    questions.get();
+    assertThat(channel.messageCount(queue)).isOne();
   }
 
   @Test

@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * closed is repeated alone, which shows whether it was the cause.
  *
  * <p>If the user may open no further connection, the commands use the shared one, and those that
- * are known to close it are not sent again. Thread-safe.
+ * are known to close it are not sent again. They also do that if another connection needs the
+ * place. Thread-safe.
  */
 public final class ProvokedErrors {
   public static final String TOO_LONG =
@@ -133,6 +134,9 @@ public final class ProvokedErrors {
         } catch (BrokerException e) {
           used.denied = true;
         } catch (IOException | ShutdownSignalException e) {
+          if (used.denied && BrokerErrors.closeReason(e) == null) {
+            return false; // see giveWay
+          }
           if (!isClosedWithoutReason(e)) {
             throw e;
           }
@@ -203,6 +207,23 @@ public final class ProvokedErrors {
       separate = null;
       Threads.run("floatvalve-rabbit-close", () -> used.shared.close(CLOSE_TIMEOUT));
     }
+  }
+
+  /**
+   * Must be called when the broker's limit has denied a connection. Retries and dead letters need
+   * theirs more than these commands do. Returns whether another attempt may succeed now.
+   */
+  boolean giveWay(SharedConnection denied) {
+    Separate open;
+    synchronized (this) {
+      open = separate;
+    }
+    if (open == null || open.denied || open.shared.equals(denied)) {
+      return false;
+    }
+    open.denied = true;
+    open.shared.close(CLOSE_TIMEOUT);
+    return true;
   }
 
   /** Returns the connections that the caller must close. No further ones are opened. */
