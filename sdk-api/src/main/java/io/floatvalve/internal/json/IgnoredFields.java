@@ -26,7 +26,7 @@ public final class IgnoredFields {
   public void addDerived(String name, String derived) {
     if (!javaFields.contains(derived)) {
       javaFields.stream()
-          .filter(each -> Spellings.areAlike(each, derived))
+          .filter(each -> each.equalsIgnoreCase(derived) || each.equalsIgnoreCase("is" + derived))
           .findFirst()
           .ifPresent(each -> javaFieldByName.put(name, each));
     }

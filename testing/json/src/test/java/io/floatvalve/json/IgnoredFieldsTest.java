@@ -160,6 +160,24 @@ final class IgnoredFieldsTest {
     assertThat(way.side.value(way.plain.text(account), Account.class).isAdmin()).isTrue();
   }
 
+  static final class Session {
+    @JsonIgnore private String _userId;
+
+    public String getUserId() {
+      return _userId;
+    }
+
+    public void setUserId(String userId) {
+      _userId = userId;
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void accessorsOfAnIgnoredFieldWithAPrefix_keepTheirSpellings(Ours way) throws Exception {
+    assertThat(way.side.value("{\"user_id\":\"a\"}", Session.class).getUserId()).isEqualTo("a");
+  }
+
   static final class Profile {
     public String id = "a";
     private boolean isAdmin;
