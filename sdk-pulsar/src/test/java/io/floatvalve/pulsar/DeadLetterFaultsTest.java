@@ -17,6 +17,7 @@ import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.FaultProxy.Direction;
 import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarLimits;
 import io.floatvalve.testkit.PulsarNode;
 import java.io.IOException;
 import java.time.Duration;
@@ -375,5 +376,29 @@ final class DeadLetterFaultsTest {
     }
 
     assertThat(unconfirmed.subList(100, 2_900)).allMatch(each -> each > 1 && each <= 1_000);
+  }
+
+  /** The broker sends 100 batches at once, and then nothing for five seconds. */
+  @Test
+  void batchesUnderADispatchLimit_areAllListed() throws Exception {
+    createTopic(dead, 0);
+    try (var producer =
+        pulsarClient(node)
+            .newProducer()
+            .topic(dead)
+            .batchingMaxMessages(30)
+            .batchingMaxPublishDelay(1, TimeUnit.MINUTES)
+            .blockIfQueueFull(true)
+            .create()) {
+      for (int i = 0; i < 3_300; i++) {
+        var unused = producer.sendAsync(new byte[1]);
+      }
+      producer.flush();
+    }
+    node.rest().topicLimits(dead).setDispatchRate(PulsarLimits.Rate.ofMessages(500));
+
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      assertThat(letters(messaging, dead).forEach(each -> {})).isEqualTo(3_300);
+    }
   }
 }

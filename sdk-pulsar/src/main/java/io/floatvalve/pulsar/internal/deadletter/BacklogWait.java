@@ -20,11 +20,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The protocol does not show that the last messages are acknowledged. So if the broker responds
  * but delivers nothing for 3 seconds, no more messages are expected. That outlasts the pause of a
- * dispatch limit, unless the limit is severe.
+ * dispatch limit, unless the limit is severe. The broker counts a batch as one message when it
+ * decides how much to read, and pays for that with a longer pause. So after batches, the time is 12
+ * seconds.
  */
 final class BacklogWait {
   private static final long ROUND_MILLIS = 250;
   private static final int QUIET_ROUNDS = 11; // after the round that leads to the first probe
+  private static final int QUIET_ROUNDS_AFTER_BATCHES = 47;
 
   /**
    * What a wait is for.
@@ -133,14 +136,16 @@ final class BacklogWait {
       restartQuiet();
       return;
     }
-    if (quietRounds == QUIET_ROUNDS || (probe != null && !probe.isDone())) {
+    boolean batches = partitions.stream().anyMatch(PartitionBacklog::hasBatches);
+    int enough = batches ? QUIET_ROUNDS_AFTER_BATCHES : QUIET_ROUNDS;
+    if (quietRounds == enough || (probe != null && !probe.isDone())) {
       return;
     }
     if (probe != null && !probe.isCompletedExceptionally()) {
       quietRounds++;
       extendDeadline();
     }
-    if (quietRounds == QUIET_ROUNDS) {
+    if (quietRounds == enough) {
       needed.forEach(goal.whenQuiet());
     } else {
       probe =

@@ -26,6 +26,7 @@ final class PartitionBacklog {
   private @Nullable CompletableFuture<PartitionReceiver> replacement;
   private @Nullable Long returnedNanos;
   private boolean shortQueue;
+  private boolean hasBatches;
   private Position read = Position.START; // by the caller
   private Position received = Position.START; // by the present receiver
   private Position reread = Position.START; // by any receiver, since the last new message
@@ -69,6 +70,7 @@ final class PartitionBacklog {
     receiver.remove(message);
     receivedUpTo(Position.ofMessage(message.getMessageId()));
     reread = Position.START;
+    hasBatches |= ((MessageIdAdv) message.getMessageId()).getBatchSize() > 1;
     return message;
   }
 
@@ -153,6 +155,10 @@ final class PartitionBacklog {
   private void send(MessageIdAdv id) {
     boolean wholeBatch = id.getBatchSize() > 1 && removed.containsWholeEntry(id);
     receiver.acknowledge(wholeBatch ? EntryId.ofBatch(id) : id);
+  }
+
+  boolean hasBatches() {
+    return hasBatches;
   }
 
   boolean hasUnread() {
