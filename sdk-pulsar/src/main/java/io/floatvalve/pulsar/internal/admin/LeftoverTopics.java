@@ -40,8 +40,9 @@ public final class LeftoverTopics {
           + topic
           + ", but rejected its subscription '"
           + subscription
-          + "'. Such a topic confirms messages but keeps none, so this Messaging does not publish"
-          + " there. Create that subscription, or delete the topic before others publish to it";
+          + "'. A topic without a subscription confirms messages but keeps none, so this Messaging"
+          + " does not publish there until that one exists. Create it, or delete the topic before"
+          + " others publish to it";
     }
   }
 
