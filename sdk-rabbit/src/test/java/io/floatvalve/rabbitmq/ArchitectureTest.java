@@ -66,6 +66,20 @@ class ArchitectureTest {
         "address");
   }
 
+  /** The other classes ask what a kind does, so that all differences stand in one place. */
+  @Test
+  void switchedListener_isNamedOnlyByTheBuilder() {
+    noClasses()
+        .that()
+        .haveNameNotMatching(".*\\.(ConsumerKind|QueueConsumerBuilder|RabbitConsumerSettings)")
+        .should()
+        .accessFieldWhere(
+            describe(
+                "is a kind", field -> field.getTargetOwner().getName().endsWith(".ConsumerKind")))
+        .allowEmptyShould(false)
+        .check(MAIN);
+  }
+
   @Test
   void topologyPackage_hasNoCycleOfMoreThanFourClasses() {
     ClassCycles.check(MAIN, "io.floatvalve.rabbitmq.internal.topology");

@@ -5,6 +5,7 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.rabbitmq.internal.prefetch.ConsumerKind;
 import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 final class LoneAcknowledgementTest {
   private static final RabbitConsumerSettings LONG_DELAY =
       new RabbitConsumerSettings(
-          null, 0, false, false, null, Duration.ofHours(1), false, null, false);
+          null, 0, false, false, null, Duration.ofHours(1), false, null, ConsumerKind.OWN);
 
   @Test
   void loneMessage_isAcknowledgedAtOnce_andThoseRightAfterItTogether(RabbitNode node)

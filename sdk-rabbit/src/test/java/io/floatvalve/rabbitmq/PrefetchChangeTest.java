@@ -8,6 +8,7 @@ import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.Received;
 import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
 import io.floatvalve.rabbitmq.internal.connection.WriteBuffer;
+import io.floatvalve.rabbitmq.internal.prefetch.ConsumerKind;
 import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.rabbitmq.internal.subscription.StreamOffset;
 import io.floatvalve.testkit.FaultProxy;
@@ -277,7 +278,7 @@ class PrefetchChangeTest {
             RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY,
             true,
             null,
-            false);
+            ConsumerKind.OWN);
     List<ReceiveLink> links =
         Stream.generate(() -> subscriptions.open(queue, 1, 1L << 30, settings))
             .limit(consumers)
@@ -492,6 +493,6 @@ class PrefetchChangeTest {
         RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY,
         true,
         null,
-        false);
+        ConsumerKind.OWN);
   }
 }

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class ConfirmWaits {
   /** Health reports a wait that lasts longer. */
-  static final long LONG_NANOS = Duration.ofSeconds(2).toNanos();
+  public static final long LONG_NANOS = Duration.ofSeconds(2).toNanos();
 
   private static final int USUAL_MESSAGES = 256;
   private static final long USUAL_BYTES = 8 << 20;

@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq.internal.subscription;
 
+import io.floatvalve.rabbitmq.internal.prefetch.ConsumerKind;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -15,8 +16,6 @@ import org.jspecify.annotations.Nullable;
  * @param acknowledgementDelay how long an acknowledgement may wait to be sent together with others
  * @param retryQueues whether failed messages wait in a retry queue, instead of in memory
  * @param retryQueue the name of the retry queue; null for the default
- * @param feedsContainer whether the handler is Spring's listener container. Such a consumer counts
- *     crashes, but never reads a retry queue, because the application may have its own of that name
  */
 public record RabbitConsumerSettings(
     @Nullable QueueDeclaration queue,
@@ -27,12 +26,12 @@ public record RabbitConsumerSettings(
     Duration acknowledgementDelay,
     boolean retryQueues,
     @Nullable String retryQueue,
-    boolean feedsContainer) {
+    ConsumerKind kind) {
   public static final Duration ACKNOWLEDGEMENT_DELAY = Duration.ofMillis(20);
 
   public static RabbitConsumerSettings defaults() {
     return new RabbitConsumerSettings(
-        null, 0, false, false, null, ACKNOWLEDGEMENT_DELAY, true, null, false);
+        null, 0, false, false, null, ACKNOWLEDGEMENT_DELAY, true, null, ConsumerKind.OWN);
   }
 
   public String retryQueueOf(String source) {

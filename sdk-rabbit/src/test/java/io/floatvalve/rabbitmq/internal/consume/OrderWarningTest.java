@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.rabbitmq.internal.connection.BrokerVersion;
 import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
+import io.floatvalve.rabbitmq.internal.prefetch.ConsumerKind;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
 import io.floatvalve.testkit.CapturedLog;
@@ -28,7 +29,14 @@ class OrderWarningTest {
     var properties = QueueProperties.of(QueueDeclaration.durable(name, "quorum"));
     var queue =
         new ConsumedQueue(
-            name, false, Map.of(), properties, new BrokerVersion(4, 2), true, false, switched);
+            name,
+            false,
+            Map.of(),
+            properties,
+            new BrokerVersion(4, 2),
+            true,
+            false,
+            switched ? ConsumerKind.SWITCHED_LISTENER : ConsumerKind.OWN);
 
     try (CapturedLog log = CapturedLog.start()) {
       new QueueWarnings().checkAtStart(queue, ordering, 1, () -> remaining);

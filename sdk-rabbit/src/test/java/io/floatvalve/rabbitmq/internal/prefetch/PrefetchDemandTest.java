@@ -18,7 +18,14 @@ class PrefetchDemandTest {
   private static ConsumedQueue quorumQueue(boolean ordered, boolean switched) {
     var properties = QueueProperties.of(QueueDeclaration.durable("orders", "quorum"));
     return new ConsumedQueue(
-        "orders", false, Map.of(), properties, new BrokerVersion(4, 2), ordered, false, switched);
+        "orders",
+        false,
+        Map.of(),
+        properties,
+        new BrokerVersion(4, 2),
+        ordered,
+        false,
+        switched ? ConsumerKind.SWITCHED_LISTENER : ConsumerKind.OWN);
   }
 
   @ParameterizedTest

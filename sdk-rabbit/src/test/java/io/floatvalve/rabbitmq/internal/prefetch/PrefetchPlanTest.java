@@ -91,7 +91,7 @@ class PrefetchPlanTest {
         new BrokerVersion(Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1])),
         facts.contains("ordered"),
         facts.contains("one-tag"),
-        facts.contains("switched"));
+        facts.contains("switched") ? ConsumerKind.SWITCHED_LISTENER : ConsumerKind.OWN);
   }
 
   private static Answer answer(List<String> facts, String fact) {

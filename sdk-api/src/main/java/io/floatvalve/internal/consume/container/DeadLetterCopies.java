@@ -1,24 +1,34 @@
-package io.floatvalve.internal.consume.settle;
+package io.floatvalve.internal.consume.container;
 
 import io.floatvalve.Event;
+import io.floatvalve.internal.consume.settle.Acknowledger;
+import io.floatvalve.internal.consume.settle.ConfirmWaits;
+import io.floatvalve.internal.consume.settle.FailureActions;
+import io.floatvalve.internal.consume.settle.FailureHandler;
+import io.floatvalve.internal.consume.settle.RecentFailure;
 import io.floatvalve.internal.consume.state.ConsumerContext;
 import io.floatvalve.internal.consume.state.ConsumerEvents;
 import io.floatvalve.internal.consume.state.ConsumerState;
 import io.floatvalve.internal.consume.state.ConsumerTimer;
+import io.floatvalve.internal.consume.state.FailureDecision;
 import io.floatvalve.internal.consume.state.FindingSource;
 import io.floatvalve.internal.consume.state.HeldMessages;
 import io.floatvalve.internal.consume.state.InboundDelivery;
 import io.floatvalve.internal.consume.state.UnsettledDeliveries;
+import io.floatvalve.internal.consume.state.UnsettledDeliveries.Outcome;
 import io.floatvalve.internal.consume.state.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.consume.statistics.ConsumerStatistics;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.spi.AddedDeadLetters;
+import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.Rejection;
 import io.floatvalve.internal.spi.RepublishDetails;
 import io.floatvalve.internal.spi.RepublishListener;
 import io.floatvalve.internal.util.Backoff;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -40,12 +50,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only the timer's thread changes the state of the copies.
  */
-public final class DeadLetterCopies implements FindingSource {
+public final class DeadLetterCopies implements FailureHandler.DeadLetterStore, FindingSource {
   private static final long REFUSAL_NANOS = 1_000_000_000L;
   private static final Duration REMEMBERED = Duration.ofMinutes(1);
 
   /** The two ways to settle an original. Exactly one is called, unless the channel is lost. */
-  record Original(InboundDelivery delivery, Runnable afterCopy, Runnable withoutCopy) {}
+  private record Original(InboundDelivery delivery, Runnable afterCopy, Runnable withoutCopy) {}
 
   /** Refusals without a confirm between them. */
   private record Refusals(long firstNanos, long lastNanos, String reason) {
@@ -60,6 +70,7 @@ public final class DeadLetterCopies implements FindingSource {
   private final UnsettledDeliveries unsettled;
   private final ConsumerStatistics statistics;
   private final Acknowledger acknowledger;
+  private final FailureActions actions;
   private final RecentFailure recent = new RecentFailure();
   private final AtomicInteger unconfirmed = new AtomicInteger();
   private volatile long silentSinceNanos;
@@ -69,7 +80,9 @@ public final class DeadLetterCopies implements FindingSource {
       ConsumerContext context,
       HeldMessages held,
       ConsumerStatistics statistics,
-      Acknowledger acknowledger) {
+      Acknowledger acknowledger,
+      FailureActions actions) {
+    this.actions = actions;
     this.state = context.state();
     this.events = context.events();
     this.timer = context.timer();
@@ -87,8 +100,13 @@ public final class DeadLetterCopies implements FindingSource {
   }
 
   /** Caller must not hold the lock. */
-  void store(Original original, RepublishDetails details) {
-    InboundDelivery d = original.delivery();
+  @Override
+  public void store(InboundDelivery d, FailureDecision decision, String reason) {
+    Address to = Objects.requireNonNull(d.channel().addedDeadLetters()).destination();
+    Original original =
+        new Original(
+            d, () -> settleAfterCopy(d, decision, to, reason), () -> settleAsSpring(d, decision));
+    RepublishDetails details = FailureActions.asDeadLetter(d, reason);
     state.runLocked(
         () -> {
           unsettled.changeStage(d, Stage.FAILED);
@@ -98,6 +116,29 @@ public final class DeadLetterCopies implements FindingSource {
         });
     state.wake();
     timer.runSoon(new Copy(original, details)::start);
+  }
+
+  /** The original is still rejected, because a policy may give its queue a dead-letter exchange. */
+  private void settleAfterCopy(
+      InboundDelivery d, FailureDecision decision, Address to, String reason) {
+    if (decision.request() == SpringRequest.DROP_BY_ACK) {
+      actions.reportDeadLetter(d, decision, " is moved to " + to, reason);
+      acknowledger.acknowledgeAfterHandler(d, Outcome.DEAD_LETTERED);
+    } else {
+      actions.reportDeadLetter(d, decision, " is copied to " + to + ", and rejected", reason);
+      d.channel().link().reject(d.received(), Rejection.REJECT);
+      acknowledger.removeAfterHandler(d, Outcome.DEAD_LETTERED);
+    }
+  }
+
+  private void settleAsSpring(InboundDelivery d, FailureDecision decision) {
+    if (decision.request() == SpringRequest.DROP_BY_ACK) {
+      actions.discard(d, decision, decision.reason());
+    } else if (decision.kind() == FailureDecision.Kind.REJECT) {
+      actions.reject(d, decision);
+    } else {
+      actions.requeue(d, decision);
+    }
   }
 
   private final class Copy implements RepublishListener {

@@ -1,6 +1,7 @@
-package io.floatvalve.internal.spi;
+package io.floatvalve.internal.consume.container;
 
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.internal.spi.ReceiveLink;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 

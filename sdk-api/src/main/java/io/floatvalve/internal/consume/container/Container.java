@@ -1,4 +1,6 @@
-package io.floatvalve.internal.spi;
+package io.floatvalve.internal.consume.container;
+
+import io.floatvalve.internal.consume.state.HandlerTraits;
 
 /** What a consumer asks of the Spring listener container that it feeds. It holds no lock then. */
 public interface Container {
@@ -22,4 +24,10 @@ public interface Container {
 
   /** Returns whether Spring creates a span for each message. */
   boolean createsSpans();
+
+  /** The container awaits its own round trips, and lets the application choose where to reply. */
+  default HandlerTraits traits() {
+    return new HandlerTraits(
+        /* reportsItsOutput= */ true, /* repliesAnywhere= */ true, this::createsSpans);
+  }
 }

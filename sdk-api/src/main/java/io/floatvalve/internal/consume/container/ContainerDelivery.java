@@ -1,11 +1,19 @@
-package io.floatvalve.internal.spi;
+package io.floatvalve.internal.consume.container;
 
+import io.floatvalve.Delivery;
+import io.floatvalve.internal.spi.Rejection;
+import io.floatvalve.internal.spi.ReplyingDelivery;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What Spring's listener container needs of a delivery, because it decides about failures itself.
  */
 public interface ContainerDelivery {
+  /** The handler of a consumer that feeds the container. */
+  interface Handler<T> {
+    void handle(Delivery<T> delivery, ContainerDelivery control) throws Exception;
+  }
+
   interface Wait {
     void run() throws InterruptedException;
   }
