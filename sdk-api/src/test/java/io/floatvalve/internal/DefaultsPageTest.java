@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.floatvalve.internal.consume.ConsumerDefaults;
 import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.publish.BytesPublisherBuilder;
-import io.floatvalve.internal.publish.PublisherSettings;
+import io.floatvalve.internal.publish.message.PublisherSettings;
 import io.floatvalve.internal.spi.Address;
 import java.io.IOException;
 import java.nio.file.Files;

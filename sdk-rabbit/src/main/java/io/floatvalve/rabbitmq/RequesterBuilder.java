@@ -5,7 +5,7 @@ import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.spi.Address;
-import io.floatvalve.internal.spi.RequesterShutdown;
+import io.floatvalve.internal.spi.request.RequesterShutdown;
 import io.floatvalve.internal.util.Bounds;
 import io.floatvalve.rabbitmq.internal.request.ReplyQueues;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;

@@ -138,7 +138,7 @@ public record BrokerStatistics(
    * Returns whether this consumer may be inactive, because the queue delivers to one consumer at a
    * time.
    */
-  boolean mayBeStandby() {
+  public boolean mayBeStandby() {
     return spread == Spread.ONE && (consumers.size() > 1 || own() == null);
   }
 }

@@ -5,7 +5,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state and the measurements of a publisher at one moment, for {@link PublisherRules}.
+ * The state and the measurements of a publisher at one moment, for {@code PublisherRules}.
  *
  * @param displayName the name for health reports, such as {@code publisher 'orders'}
  * @param maxWindow the largest limit on unconfirmed messages
@@ -59,7 +59,7 @@ public record PublisherSnapshot(
       Duration length, long confirmed, long rejected, long unknown, long notSent, Timing confirm) {}
 
   /** Returns whether a period was long enough, not counting pauses of this process. */
-  boolean hasLasted(Duration passed, Duration enough) {
+  public boolean hasLasted(Duration passed, Duration enough) {
     return passed.minus(longestPause).compareTo(enough) >= 0;
   }
 }

@@ -113,7 +113,7 @@ public record PublisherStatus(
   }
 
   /** Returns whether a rate limit of the application is all that the messages wait for. */
-  boolean waitsOnlyForRateLimit() {
+  public boolean waitsOnlyForRateLimit() {
     return state == State.OPEN && queued.rateLimited && inFlight.messages == 0;
   }
 

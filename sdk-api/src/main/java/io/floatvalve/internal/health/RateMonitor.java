@@ -2,6 +2,8 @@ package io.floatvalve.internal.health;
 
 import io.floatvalve.Event;
 import io.floatvalve.internal.event.Events;
+import io.floatvalve.internal.health.rules.CommonFindings;
+import io.floatvalve.internal.health.rules.RateAdvice;
 import io.floatvalve.internal.rate.BrokerLimitDetector;
 import io.floatvalve.internal.rate.PeakSecond;
 import io.floatvalve.internal.rate.Peaks;

@@ -15,7 +15,7 @@ public record Throttle(Level level, String evidence, BrokerLimitDetector.@Nullab
   public static final Throttle NONE = new Throttle(Level.NONE, "");
   public static final Throttle PAUSE = new Throttle(Level.SUSPECTED, "");
 
-  Throttle(Level level, String evidence) {
+  public Throttle(Level level, String evidence) {
     this(level, evidence, null);
   }
 
@@ -30,11 +30,11 @@ public record Throttle(Level level, String evidence, BrokerLimitDetector.@Nullab
     CONFIRMED
   }
 
-  boolean isLikely() {
+  public boolean isLikely() {
     return level == Level.LIKELY || level == Level.CONFIRMED;
   }
 
-  boolean explainsPauses() {
+  public boolean explainsPauses() {
     return level == Level.SUSPECTED || level == Level.LIKELY;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Diagnoses publishers and consumers. The engines pass snapshots of their counters to pure rules,
- * which return findings with advice.
+ * Diagnoses publishers and consumers. The engines pass snapshots of their counters to the pure
+ * rules in {@code rules}, which return findings with advice.
  */
 @NullMarked
 package io.floatvalve.internal.health;

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.publish;
 
+import io.floatvalve.internal.publish.message.PublisherSettings;
 import java.util.Collection;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -5,6 +5,7 @@ import io.floatvalve.MessagingException;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Unknown;
+import io.floatvalve.internal.publish.message.PendingPublish;
 import io.floatvalve.internal.util.TimeText;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -114,12 +115,12 @@ final class InterceptedPublish implements Function<Message, CompletableFuture<Pu
     if (pending.decided() && !pending.isDone()) {
       return engine.timeoutNanos(); // the interceptor's callback still waits behind earlier ones
     }
-    long left = pending.deadlineNanos - System.nanoTime();
+    long left = pending.deadlineNanos() - System.nanoTime();
     if (pending.decided() && !pending.callbacksDone() && !waitedForRunningCallback) {
       waitedForRunningCallback = true; // it may have only just begun
       return Math.max(1, left);
     }
-    return pending.timeoutRestarts && !pending.decided() ? Math.max(1, left) : left;
+    return pending.timeoutRestarts() && !pending.decided() ? Math.max(1, left) : left;
   }
 
   /**

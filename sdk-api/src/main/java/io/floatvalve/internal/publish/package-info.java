@@ -15,8 +15,8 @@
  * </ol>
  *
  * <p>So a message without an outcome is either in the send queue or in a channel. Meanwhile, {@code
- * ChannelMonitor} handles trouble on the channel, {@code ChannelRecovery} replaces a lost one, and
- * {@code PeriodicChecks} has {@code PublishTimeouts} end the messages that take too long.
+ * ChannelMonitor} handles trouble on the channel, {@code PublisherRecovery} replaces a lost one,
+ * and {@code PeriodicChecks} has {@code PublishTimeouts} end the messages that take too long.
  */
 @NullMarked
 package io.floatvalve.internal.publish;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Event;
 import io.floatvalve.internal.health.BrokerStatistics;
-import io.floatvalve.internal.health.BrokerStatisticsBuilder;
+import io.floatvalve.internal.health.rules.BrokerStatisticsBuilder;
 import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.micrometer.FloatvalveMetrics;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

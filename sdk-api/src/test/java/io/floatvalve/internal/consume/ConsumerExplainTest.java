@@ -9,7 +9,7 @@ import io.floatvalve.Message;
 import io.floatvalve.Messaging;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.internal.MessagingSettings;
-import io.floatvalve.internal.health.BrokerStatisticsBuilder;
+import io.floatvalve.internal.health.rules.BrokerStatisticsBuilder;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Timeouts;
 import java.io.IOException;

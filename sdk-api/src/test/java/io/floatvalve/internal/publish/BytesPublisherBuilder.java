@@ -1,6 +1,7 @@
 package io.floatvalve.internal.publish;
 
 import io.floatvalve.Codec;
+import io.floatvalve.internal.publish.message.PublisherSettings;
 import io.floatvalve.internal.spi.Address;
 
 /** Builds a publisher for the queue "q", as an adapter does. */

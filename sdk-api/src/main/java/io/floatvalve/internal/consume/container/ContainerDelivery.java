@@ -2,7 +2,7 @@ package io.floatvalve.internal.consume.container;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.internal.spi.Rejection;
-import io.floatvalve.internal.spi.ReplyingDelivery;
+import io.floatvalve.internal.spi.request.ReplyingDelivery;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,8 +1,8 @@
 package io.floatvalve.internal.consume.container;
 
+import io.floatvalve.internal.consume.failure.FailureDecision;
 import io.floatvalve.internal.consume.settle.FailurePolicy;
 import io.floatvalve.internal.consume.settle.RetryPolicy;
-import io.floatvalve.internal.consume.state.FailureDecision;
 import io.floatvalve.internal.consume.state.InboundDelivery;
 
 /**

@@ -1,6 +1,7 @@
 package io.floatvalve.internal.consume.container;
 
 import io.floatvalve.Event;
+import io.floatvalve.internal.consume.failure.FailureDecision;
 import io.floatvalve.internal.consume.settle.Acknowledger;
 import io.floatvalve.internal.consume.settle.ConfirmWaits;
 import io.floatvalve.internal.consume.settle.FailureActions;
@@ -10,7 +11,6 @@ import io.floatvalve.internal.consume.state.ConsumerContext;
 import io.floatvalve.internal.consume.state.ConsumerEvents;
 import io.floatvalve.internal.consume.state.ConsumerState;
 import io.floatvalve.internal.consume.state.ConsumerTimer;
-import io.floatvalve.internal.consume.state.FailureDecision;
 import io.floatvalve.internal.consume.state.FindingSource;
 import io.floatvalve.internal.consume.state.HeldMessages;
 import io.floatvalve.internal.consume.state.InboundDelivery;

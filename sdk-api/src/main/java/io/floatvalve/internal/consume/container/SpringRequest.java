@@ -1,6 +1,6 @@
 package io.floatvalve.internal.consume.container;
 
-import io.floatvalve.internal.consume.state.FailureDecision;
+import io.floatvalve.internal.consume.failure.FailureDecision;
 import io.floatvalve.internal.spi.AddedDeadLetters.Scope;
 import io.floatvalve.internal.spi.Rejection;
 

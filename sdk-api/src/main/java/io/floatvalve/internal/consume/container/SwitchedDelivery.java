@@ -1,14 +1,14 @@
 package io.floatvalve.internal.consume.container;
 
+import io.floatvalve.internal.consume.failure.FailureDecision;
+import io.floatvalve.internal.consume.failure.FailureDecision.Kind;
+import io.floatvalve.internal.consume.failure.FailureReason;
 import io.floatvalve.internal.consume.handle.HandledDelivery;
 import io.floatvalve.internal.consume.state.ConsumerSettings;
-import io.floatvalve.internal.consume.state.FailureDecision;
-import io.floatvalve.internal.consume.state.FailureDecision.Kind;
-import io.floatvalve.internal.consume.state.FailureReason;
 import io.floatvalve.internal.consume.state.InboundDelivery;
 import io.floatvalve.internal.consume.state.TimedCall;
 import io.floatvalve.internal.spi.Rejection;
-import io.floatvalve.internal.spi.ReplyingDelivery;
+import io.floatvalve.internal.spi.request.ReplyingDelivery;
 import org.jspecify.annotations.Nullable;
 
 /** Turns what the container says about one message into decisions of the engine. */

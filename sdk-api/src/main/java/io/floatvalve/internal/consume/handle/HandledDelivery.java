@@ -1,7 +1,7 @@
 package io.floatvalve.internal.consume.handle;
 
 import io.floatvalve.internal.consume.state.InboundDelivery;
-import io.floatvalve.internal.spi.ReplyingDelivery;
+import io.floatvalve.internal.spi.request.ReplyingDelivery;
 
 /** What each {@code Delivery} of a handler also offers to code of Floatvalve. */
 public interface HandledDelivery {

@@ -1,8 +1,8 @@
 package io.floatvalve.internal.consume.limits;
 
+import io.floatvalve.internal.consume.failure.FailureDecision;
 import io.floatvalve.internal.consume.state.ConsumerContext;
 import io.floatvalve.internal.consume.state.ConsumerSettings;
-import io.floatvalve.internal.consume.state.FailureDecision;
 import io.floatvalve.internal.consume.state.HeldMessages;
 import io.floatvalve.internal.consume.state.InboundDelivery;
 import io.floatvalve.internal.consume.state.UnsettledDeliveries;

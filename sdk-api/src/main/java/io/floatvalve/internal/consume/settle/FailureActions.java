@@ -1,15 +1,15 @@
 package io.floatvalve.internal.consume.settle;
 
 import io.floatvalve.Event;
+import io.floatvalve.internal.consume.failure.ExceptionRules;
+import io.floatvalve.internal.consume.failure.FailureDecision;
+import io.floatvalve.internal.consume.failure.OutageFailureHeader;
 import io.floatvalve.internal.consume.limits.PrefetchController;
 import io.floatvalve.internal.consume.state.ConsumerContext;
 import io.floatvalve.internal.consume.state.ConsumerEvents;
 import io.floatvalve.internal.consume.state.ConsumerSettings;
 import io.floatvalve.internal.consume.state.ConsumerState;
-import io.floatvalve.internal.consume.state.ExceptionRules;
-import io.floatvalve.internal.consume.state.FailureDecision;
 import io.floatvalve.internal.consume.state.InboundDelivery;
-import io.floatvalve.internal.consume.state.OutageFailureHeader;
 import io.floatvalve.internal.consume.state.UnsettledDeliveries.Outcome;
 import io.floatvalve.internal.consume.statistics.ConsumerStatistics;
 import io.floatvalve.internal.health.TextFormat;

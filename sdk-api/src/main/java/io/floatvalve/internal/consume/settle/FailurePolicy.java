@@ -1,6 +1,6 @@
 package io.floatvalve.internal.consume.settle;
 
-import io.floatvalve.internal.consume.state.FailureDecision;
+import io.floatvalve.internal.consume.failure.FailureDecision;
 import io.floatvalve.internal.consume.state.InboundDelivery;
 
 /** Chooses what becomes of a message after a failed attempt. It only decides, and never waits. */

@@ -1,7 +1,7 @@
 package io.floatvalve.internal.consume.settle;
 
+import io.floatvalve.internal.consume.failure.FailureDecision;
 import io.floatvalve.internal.consume.state.ConsumerSettings;
-import io.floatvalve.internal.consume.state.FailureDecision;
 import io.floatvalve.internal.consume.state.InboundDelivery;
 
 /**

@@ -1,7 +1,7 @@
 package io.floatvalve.internal.consume.statistics;
 
 import io.floatvalve.Outages;
-import io.floatvalve.internal.consume.state.ExceptionRules;
+import io.floatvalve.internal.consume.failure.ExceptionRules;
 import io.floatvalve.internal.health.ConsumerSnapshot.Failing;
 import java.time.Duration;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Unconfirmed;
 import io.floatvalve.Publisher;
-import io.floatvalve.internal.spi.ReplyPublisher;
+import io.floatvalve.internal.spi.request.ReplyPublisher;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;

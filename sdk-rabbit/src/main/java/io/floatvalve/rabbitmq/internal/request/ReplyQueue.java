@@ -4,7 +4,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Delivery;
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.BrokerException;
-import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.spi.start.StartupWait;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.ConnectionGroup;

@@ -1,7 +1,7 @@
 package io.floatvalve.spring.internal.properties;
 
 import io.floatvalve.PublisherBuilder;
-import io.floatvalve.internal.spi.Setting;
+import io.floatvalve.internal.spi.start.Setting;
 import java.time.Duration;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;

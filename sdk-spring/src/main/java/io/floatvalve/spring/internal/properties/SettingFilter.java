@@ -1,6 +1,6 @@
 package io.floatvalve.spring.internal.properties;
 
-import io.floatvalve.internal.spi.Setting;
+import io.floatvalve.internal.spi.start.Setting;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;

@@ -1,0 +1,5 @@
+/** What RabbitMQ's requests and replies need of the engine. */
+@NullMarked
+package io.floatvalve.internal.spi.request;
+
+import org.jspecify.annotations.NullMarked;
