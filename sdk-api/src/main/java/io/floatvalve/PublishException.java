@@ -1,6 +1,6 @@
 package io.floatvalve;
 
-import io.floatvalve.internal.util.OutcomeText;
+import io.floatvalve.internal.base.OutcomeText;
 import java.util.List;
 import java.util.Objects;
 

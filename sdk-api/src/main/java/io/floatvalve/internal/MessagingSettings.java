@@ -2,9 +2,9 @@ package io.floatvalve.internal;
 
 import io.floatvalve.Event;
 import io.floatvalve.Interceptor;
+import io.floatvalve.internal.base.Bounds;
+import io.floatvalve.internal.base.TimeText;
 import io.floatvalve.internal.spi.Timeouts;
-import io.floatvalve.internal.util.Bounds;
-import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

@@ -5,7 +5,7 @@ import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
 import io.floatvalve.PublishException;
 import io.floatvalve.PublishOutcome;
-import io.floatvalve.internal.spi.TracedDelivery;
+import io.floatvalve.internal.base.TracedDelivery;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.observation.transport.Kind;

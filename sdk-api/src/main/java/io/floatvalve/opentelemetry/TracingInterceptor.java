@@ -4,7 +4,7 @@ import io.floatvalve.Delivery;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
-import io.floatvalve.internal.spi.TracedDelivery;
+import io.floatvalve.internal.base.TracedDelivery;
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.common.Attributes;
 import io.opentelemetry.api.common.AttributesBuilder;

@@ -2,7 +2,7 @@ package io.floatvalve.jackson;
 
 import com.fasterxml.jackson.annotation.JacksonAnnotation;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
-import io.floatvalve.internal.json.Spellings;
+import io.floatvalve.jackson.internal.rules.Spellings;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Parameter;

@@ -1,10 +1,10 @@
 package io.floatvalve.jackson;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import io.floatvalve.internal.json.ClassRules;
-import io.floatvalve.internal.json.Getters;
-import io.floatvalve.internal.json.IgnoredFields;
-import io.floatvalve.internal.json.Spellings;
+import io.floatvalve.jackson.internal.rules.ClassRules;
+import io.floatvalve.jackson.internal.rules.Getters;
+import io.floatvalve.jackson.internal.rules.IgnoredFields;
+import io.floatvalve.jackson.internal.rules.Spellings;
 import java.util.Set;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;

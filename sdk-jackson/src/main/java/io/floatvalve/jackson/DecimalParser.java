@@ -1,6 +1,6 @@
 package io.floatvalve.jackson;
 
-import io.floatvalve.internal.json.Decimals;
+import io.floatvalve.jackson.internal.rules.Decimals;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;

@@ -1,10 +1,10 @@
 package io.floatvalve.jackson;
 
 import io.floatvalve.internal.codec.JsonError;
-import io.floatvalve.internal.codec.JsonMapping;
-import io.floatvalve.internal.json.ObjectNames;
-import io.floatvalve.internal.json.Outline;
-import io.floatvalve.internal.json.RuleViolation;
+import io.floatvalve.internal.codec.RuleViolation;
+import io.floatvalve.jackson.internal.rules.JsonMapping;
+import io.floatvalve.jackson.internal.rules.ObjectNames;
+import io.floatvalve.jackson.internal.rules.Outline;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiPredicate;
 import java.util.function.Function;

@@ -1,8 +1,8 @@
 package io.floatvalve.jackson;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.floatvalve.internal.json.Getters;
-import io.floatvalve.internal.json.OtherJackson;
+import io.floatvalve.jackson.internal.rules.Getters;
+import io.floatvalve.jackson.internal.rules.OtherJackson;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.cfg.MapperConfig;

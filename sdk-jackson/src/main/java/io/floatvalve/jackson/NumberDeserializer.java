@@ -1,7 +1,7 @@
 package io.floatvalve.jackson;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.floatvalve.internal.json.NumberRules;
+import io.floatvalve.jackson.internal.rules.NumberRules;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;

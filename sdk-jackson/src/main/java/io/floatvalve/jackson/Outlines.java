@@ -1,6 +1,6 @@
 package io.floatvalve.jackson;
 
-import io.floatvalve.internal.json.Outline;
+import io.floatvalve.jackson.internal.rules.Outline;
 import java.util.Iterator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;

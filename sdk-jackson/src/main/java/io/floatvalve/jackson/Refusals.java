@@ -1,7 +1,7 @@
 package io.floatvalve.jackson;
 
-import io.floatvalve.internal.json.ClassRules;
-import io.floatvalve.internal.json.RuleViolation;
+import io.floatvalve.internal.codec.RuleViolation;
+import io.floatvalve.jackson.internal.rules.ClassRules;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;

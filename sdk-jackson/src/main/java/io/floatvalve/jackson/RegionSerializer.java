@@ -1,7 +1,7 @@
 package io.floatvalve.jackson;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
-import io.floatvalve.internal.json.TimeRules;
+import io.floatvalve.jackson.internal.rules.TimeRules;
 import java.time.ZonedDateTime;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;

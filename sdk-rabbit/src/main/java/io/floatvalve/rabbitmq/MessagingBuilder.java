@@ -1,6 +1,6 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.internal.util.Bounds.within;
+import static io.floatvalve.internal.base.Bounds.within;
 
 import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.Event;

@@ -1,7 +1,6 @@
 package io.floatvalve.internal.codec;
 
-import io.floatvalve.internal.json.Causes;
-import io.floatvalve.internal.json.RuleViolation;
+import io.floatvalve.internal.base.CauseChain;
 import java.lang.reflect.Field;
 import java.util.Map;
 import java.util.Objects;
@@ -110,14 +109,14 @@ public final class JsonError {
   }
 
   private Optional<IllegalArgumentException> ofRule(Throwable thrown) {
-    return Causes.of(thrown).stream()
+    return CauseChain.of(thrown).stream()
         .filter(RuleViolation.class::isInstance)
         .findFirst()
         .map(rule -> because(String.valueOf(rule.getMessage())));
   }
 
   private Optional<IllegalArgumentException> ofApplication(Throwable thrown) {
-    return Causes.of(thrown).stream()
+    return CauseChain.of(thrown).stream()
         .filter(JsonError::isFromApplication)
         .findFirst()
         .map(own -> new IllegalArgumentException(path + ": " + own, own));
@@ -128,7 +127,7 @@ public final class JsonError {
       return because("the payload has more than one JSON value. Publish each one by itself");
     }
     String kind =
-        Causes.of(thrown).stream().flatMap(JsonError::kindsOf).findFirst().orElse(BAD_VALUE);
+        CauseChain.of(thrown).stream().flatMap(JsonError::kindsOf).findFirst().orElse(BAD_VALUE);
     String problem =
         PROBLEMS
             .getOrDefault(kind, kind)
@@ -170,7 +169,7 @@ public final class JsonError {
   }
 
   /** The class is the reason, whatever the payload is. */
-  static final class UnsuitableClassException extends IllegalArgumentException {
+  public static final class UnsuitableClassException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
 
     UnsuitableClassException(String message) {

@@ -1,7 +1,7 @@
 package io.floatvalve.internal.codec;
 
-import io.floatvalve.internal.json.Causes;
-import io.floatvalve.internal.util.RedactedException;
+import io.floatvalve.internal.base.CauseChain;
+import io.floatvalve.internal.base.RedactedException;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Objects;
@@ -31,7 +31,7 @@ public final class LibraryErrors {
 
   private static RedactedException redact(
       Throwable thrown, BiFunction<JsonError, Throwable, Exception> explain) {
-    List<Throwable> chain = Causes.of(thrown);
+    List<Throwable> chain = CauseChain.of(thrown);
     String kinds =
         chain.stream()
             .map(each -> each.getClass().getSimpleName())

@@ -1,6 +1,7 @@
 package io.floatvalve.internal.health;
 
 import io.floatvalve.Event;
+import io.floatvalve.internal.base.TimeText;
 import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.health.rules.CommonFindings;
 import io.floatvalve.internal.health.rules.RateAdvice;
@@ -10,7 +11,6 @@ import io.floatvalve.internal.rate.Peaks;
 import io.floatvalve.internal.rate.RateLimitErrors;
 import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.rate.Usage;
-import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

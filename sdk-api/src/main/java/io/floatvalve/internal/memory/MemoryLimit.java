@@ -1,6 +1,6 @@
 package io.floatvalve.internal.memory;
 
-import io.floatvalve.internal.util.Bounds;
+import io.floatvalve.internal.base.Bounds;
 
 /**
  * The {@code memoryLimit} of a publisher or consumer.

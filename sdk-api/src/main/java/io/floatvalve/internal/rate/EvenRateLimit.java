@@ -1,8 +1,8 @@
 package io.floatvalve.internal.rate;
 
-import static io.floatvalve.internal.util.Bounds.within;
+import static io.floatvalve.internal.base.Bounds.within;
 
-import io.floatvalve.internal.util.TimeText;
+import io.floatvalve.internal.base.TimeText;
 import io.github.resilience4j.ratelimiter.RateLimiter;
 import io.github.resilience4j.ratelimiter.RateLimiterConfig;
 import java.time.Duration;

@@ -1,6 +1,7 @@
 package io.floatvalve.internal.spi;
 
 import io.floatvalve.Message;
+import io.floatvalve.internal.base.AsReceived;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;

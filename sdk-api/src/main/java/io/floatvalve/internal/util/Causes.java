@@ -1,6 +1,7 @@
 package io.floatvalve.internal.util;
 
 import io.floatvalve.MessagingException;
+import io.floatvalve.internal.base.DisconnectSigns;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

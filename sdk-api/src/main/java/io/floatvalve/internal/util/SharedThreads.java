@@ -1,5 +1,6 @@
 package io.floatvalve.internal.util;
 
+import io.floatvalve.internal.base.Daemons;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

@@ -1,7 +1,7 @@
 package io.floatvalve.internal.consume.failure;
 
+import io.floatvalve.internal.base.RedactedException;
 import io.floatvalve.internal.util.Causes;
-import io.floatvalve.internal.util.RedactedException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;

@@ -5,10 +5,10 @@ import static io.floatvalve.internal.health.TextFormat.percent;
 import static io.floatvalve.internal.health.TextFormat.rate;
 import static io.floatvalve.internal.health.TextFormat.time;
 
+import io.floatvalve.internal.base.TimeText;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.rate.Peaks;
 import io.floatvalve.internal.spi.BrokerException;
-import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -3,12 +3,12 @@ package io.floatvalve.internal.publish.admit;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
+import io.floatvalve.internal.base.TimeText;
 import io.floatvalve.internal.publish.message.PublisherSettings;
 import io.floatvalve.internal.publish.state.PublisherChannel;
 import io.floatvalve.internal.publish.state.PublisherChannels;
 import io.floatvalve.internal.publish.state.PublisherContext;
 import io.floatvalve.internal.publish.state.PublisherLock;
-import io.floatvalve.internal.util.TimeText;
 
 /**
  * Explains why a publisher's messages are delayed: there is no connection, the broker blocks it, a

@@ -3,6 +3,7 @@ package io.floatvalve.internal.publish.admit;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
+import io.floatvalve.internal.base.TimeText;
 import io.floatvalve.internal.flow.SendBacklog;
 import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.memory.CallbackBacklog;
@@ -21,7 +22,6 @@ import io.floatvalve.internal.publish.threads.OutcomeDispatcher;
 import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.util.HandlerPublishes;
 import io.floatvalve.internal.util.MessageBytes;
-import io.floatvalve.internal.util.TimeText;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

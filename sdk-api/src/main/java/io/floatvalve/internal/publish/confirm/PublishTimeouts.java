@@ -2,6 +2,7 @@ package io.floatvalve.internal.publish.confirm;
 
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Reason;
+import io.floatvalve.internal.base.TimeText;
 import io.floatvalve.internal.publish.admit.DelayCause;
 import io.floatvalve.internal.publish.admit.SendQueueAdmission;
 import io.floatvalve.internal.publish.message.PendingPublish;
@@ -9,7 +10,6 @@ import io.floatvalve.internal.publish.message.PublisherSettings;
 import io.floatvalve.internal.publish.state.PublisherChannel;
 import io.floatvalve.internal.publish.state.PublisherContext;
 import io.floatvalve.internal.publish.state.PublisherLock;
-import io.floatvalve.internal.util.TimeText;
 
 /**
  * Enforces the publish timeout, so that every message gets an outcome even if the broker never

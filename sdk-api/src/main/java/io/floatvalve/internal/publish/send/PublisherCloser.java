@@ -2,6 +2,7 @@ package io.floatvalve.internal.publish.send;
 
 import io.floatvalve.Event;
 import io.floatvalve.PublishOutcome.Reason;
+import io.floatvalve.internal.base.Bounds;
 import io.floatvalve.internal.publish.admit.DelayCause;
 import io.floatvalve.internal.publish.admit.SendQueueAdmission;
 import io.floatvalve.internal.publish.confirm.OutcomeDecider;
@@ -11,7 +12,6 @@ import io.floatvalve.internal.publish.state.PublisherContext;
 import io.floatvalve.internal.publish.state.PublisherLock;
 import io.floatvalve.internal.publish.state.PublisherState;
 import io.floatvalve.internal.publish.threads.UnfinishedPublishes;
-import io.floatvalve.internal.util.Bounds;
 import io.floatvalve.internal.util.CallbackThread;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;

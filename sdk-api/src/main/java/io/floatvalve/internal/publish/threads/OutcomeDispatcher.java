@@ -1,12 +1,12 @@
 package io.floatvalve.internal.publish.threads;
 
+import io.floatvalve.internal.base.Daemons;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.memory.CallbackBacklog;
 import io.floatvalve.internal.publish.message.CallbackQueue;
 import io.floatvalve.internal.publish.message.PendingPublish;
 import io.floatvalve.internal.util.CallbackThread;
 import io.floatvalve.internal.util.CallbackWaits;
-import io.floatvalve.internal.util.Daemons;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -1,10 +1,10 @@
 package io.floatvalve.internal.publish.threads;
 
 import io.floatvalve.Event;
+import io.floatvalve.internal.base.Daemons;
 import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.util.BugReport;
-import io.floatvalve.internal.util.Daemons;
 import io.floatvalve.internal.util.Ticker;
 import java.time.Duration;
 import java.util.concurrent.LinkedBlockingQueue;

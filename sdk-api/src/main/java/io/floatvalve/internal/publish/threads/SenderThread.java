@@ -1,6 +1,6 @@
 package io.floatvalve.internal.publish.threads;
 
-import io.floatvalve.internal.util.Daemons;
+import io.floatvalve.internal.base.Daemons;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.locks.Condition;

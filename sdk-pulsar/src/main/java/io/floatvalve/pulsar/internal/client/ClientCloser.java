@@ -1,6 +1,6 @@
 package io.floatvalve.pulsar.internal.client;
 
-import io.floatvalve.internal.util.Daemons;
+import io.floatvalve.internal.base.Daemons;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;

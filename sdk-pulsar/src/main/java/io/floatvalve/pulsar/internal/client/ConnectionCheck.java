@@ -2,9 +2,9 @@ package io.floatvalve.pulsar.internal.client;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.floatvalve.internal.base.Daemons;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
-import io.floatvalve.internal.util.Daemons;
 import io.floatvalve.internal.util.TlsFailure;
 import io.floatvalve.internal.util.TlsProbe;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.floatvalve.pulsar.internal.retry;
 
 import io.floatvalve.Health;
-import io.floatvalve.internal.util.TimeText;
+import io.floatvalve.internal.base.TimeText;
 import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.partition.PartitionConsumer;
 import java.time.Duration;

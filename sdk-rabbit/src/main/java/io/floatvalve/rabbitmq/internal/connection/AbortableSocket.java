@@ -1,8 +1,8 @@
 package io.floatvalve.rabbitmq.internal.connection;
 
 import com.rabbitmq.client.SocketConfigurator;
+import io.floatvalve.internal.base.TimeText;
 import io.floatvalve.internal.util.SocketDeadline;
-import io.floatvalve.internal.util.TimeText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,8 +1,8 @@
 package io.floatvalve.rabbitmq.internal.topology;
 
+import io.floatvalve.internal.base.TimeText;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
-import io.floatvalve.internal.util.TimeText;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.ConnectionGroup.Reservation;

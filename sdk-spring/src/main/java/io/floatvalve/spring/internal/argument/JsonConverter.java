@@ -3,7 +3,7 @@ package io.floatvalve.spring.internal.argument;
 import static io.floatvalve.spring.internal.connection.BootBeans.field;
 
 import io.floatvalve.Message;
-import io.floatvalve.internal.codec.Subclasses;
+import io.floatvalve.jackson.internal.rules.Subclasses;
 import io.floatvalve.spring.internal.json.FieldNames;
 import io.floatvalve.spring.internal.json.MapperCodec;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.floatvalve.spring.internal.argument;
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
 import io.floatvalve.internal.admin.Json;
-import io.floatvalve.internal.codec.Subclasses;
+import io.floatvalve.jackson.internal.rules.Subclasses;
 import java.util.Base64;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;

@@ -2,7 +2,7 @@ package io.floatvalve.spring.internal.argument;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
-import io.floatvalve.internal.codec.JsonMessages;
+import io.floatvalve.jackson.internal.rules.JsonMessages;
 import io.floatvalve.spring.JsonCodecs;
 import java.lang.reflect.Type;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.floatvalve.spring.internal.container;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
-import io.floatvalve.internal.util.Daemons;
+import io.floatvalve.internal.base.Daemons;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

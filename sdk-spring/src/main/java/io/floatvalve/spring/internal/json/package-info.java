@@ -1,7 +1,4 @@
-/**
- * Connects the rules for JSON to Jackson 2. The classes correspond to those of the same name in
- * {@code io.floatvalve.jackson}, which use Jackson 3.
- */
+/** Compares the JSON of Spring's converters with that of the application's mapper. */
 @NullMarked
 package io.floatvalve.spring.internal.json;
 

@@ -1,7 +1,7 @@
 package io.floatvalve.spring.internal.topology;
 
 import io.floatvalve.Event;
-import io.floatvalve.internal.util.Daemons;
+import io.floatvalve.internal.base.Daemons;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;

@@ -1,0 +1,5 @@
+/** The rules for JSON, without any type of Jackson. */
+@NullMarked
+package io.floatvalve.jackson.internal.rules;
+
+import org.jspecify.annotations.NullMarked;
