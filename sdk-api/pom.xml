@@ -8,10 +8,10 @@
   </parent>
   <artifactId>floatvalve-api</artifactId>
   <name>Floatvalve sdk-api</name>
-  <description>The public API and the broker-neutral engine behind it.</description>
+  <description>The public API.</description>
   <properties>
     <module.name>io.floatvalve</module.name>
-    <test.unanalysed>AdaptivePrefetchTest|ConsumerRobustnessTest|DefaultsPageTest|EventsTest|FindingsPageTest|PeakSecondTest|PublishLatencyTest|PublisherEngineTest</test.unanalysed>
+    <test.unanalysed>PeakSecondTest</test.unanalysed>
   </properties>
   <dependencies>
     <dependency>
@@ -51,11 +51,6 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
       <scope>test</scope>
@@ -65,78 +60,13 @@
       <artifactId>opentelemetry-sdk-testing</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
   <build>
     <plugins>
-      <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <compileSourceRoots>
-                <root>${project.basedir}/src/test/java</root>
-                <!-- The kit depends on this module, so it cannot be a dependency. -->
-                <root>${project.basedir}/../testing/kit/src/main/java/io/floatvalve/testkit/architecture</root>
-              </compileSourceRoots>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.cyclonedx</groupId>
         <artifactId>cyclonedx-maven-plugin</artifactId>
       </plugin>
     </plugins>
   </build>
-  <profiles>
-    <!-- PIT changes the rules of flow control in one place at a time, and writes to
-         target/pit-reports which of these changes their tests notice. -->
-    <profile>
-      <id>mutations</id>
-      <properties>
-        <!-- These are properties, so that the command line can override them. -->
-        <targetClasses>io.floatvalve.internal.flow.*</targetClasses>
-        <targetTests>io.floatvalve.internal.flow.*</targetTests>
-        <mutationThreshold>80</mutationThreshold>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.pitest</groupId>
-            <artifactId>pitest-maven</artifactId>
-            <version>1.30.2</version>
-            <dependencies>
-              <dependency>
-                <groupId>org.pitest</groupId>
-                <artifactId>pitest-junit5-plugin</artifactId>
-                <version>1.2.3</version>
-              </dependency>
-            </dependencies>
-            <configuration>
-              <outputFormats>HTML,XML</outputFormats>
-              <jvmArgs>
-                <!-- PIT must know which test has run a line. -->
-                <arg>-Djunit.jupiter.execution.parallel.enabled=false</arg>
-              </jvmArgs>
-            </configuration>
-            <executions>
-              <execution>
-                <id>mutations</id>
-                <phase>test-compile</phase>
-                <goals>
-                  <goal>mutationCoverage</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

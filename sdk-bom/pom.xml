@@ -30,6 +30,11 @@
       </dependency>
       <dependency>
         <groupId>io.floatvalve</groupId>
+        <artifactId>floatvalve-engine</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.floatvalve</groupId>
         <artifactId>floatvalve-rabbitmq</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -16,7 +16,7 @@
   <dependencies>
     <dependency>
       <groupId>io.floatvalve</groupId>
-      <artifactId>floatvalve-api</artifactId>
+      <artifactId>floatvalve-engine</artifactId>
     </dependency>
     <dependency>
       <!-- Only for InMemoryRabbitMessaging, whose users have this module already. -->

@@ -17,7 +17,7 @@
   <dependencies>
     <dependency>
       <groupId>io.floatvalve</groupId>
-      <artifactId>floatvalve-api</artifactId>
+      <artifactId>floatvalve-engine</artifactId>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -27,7 +27,7 @@ final class EnginePageTest {
 
   EnginePageTest() throws IOException {
     page = Files.readString(ROOT.resolve("docs/internals/engine.md"));
-    for (String module : List.of("sdk-api", "sdk-rabbit", "sdk-pulsar", "sdk-spring", "cli")) {
+    for (String module : List.of("sdk-api", "sdk-engine", "sdk-jackson", "sdk-rabbit", "sdk-pulsar", "sdk-spring", "cli")) {
       try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src"))) {
         files.forEach(each -> paths.add(each.toUri().getPath()));
       }

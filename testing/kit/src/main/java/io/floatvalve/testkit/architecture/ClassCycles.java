@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 /**
  * Finds the groups of source files in which each depends on all others, directly or not.
  *
- * <p>The kit depends on {@code sdk-api}, so that module compiles this folder with its own tests.
+ * <p>The kit depends on {@code sdk-engine}, so that module compiles this folder with its own tests.
  * Use nothing else of the kit here.
  */
 public final class ClassCycles {

@@ -1,4 +1,4 @@
-/** Checks of the code's structure that the tests of {@code sdk-api} need too. */
+/** Checks of the code's structure that the tests of {@code sdk-engine} need too. */
 @NullMarked
 package io.floatvalve.testkit.architecture;
 
