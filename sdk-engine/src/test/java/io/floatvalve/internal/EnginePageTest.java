@@ -27,7 +27,15 @@ final class EnginePageTest {
 
   EnginePageTest() throws IOException {
     page = Files.readString(ROOT.resolve("docs/internals/engine.md"));
-    for (String module : List.of("sdk-api", "sdk-engine", "sdk-jackson", "sdk-rabbit", "sdk-pulsar", "sdk-spring", "cli")) {
+    for (String module :
+        List.of(
+            "sdk-api",
+            "sdk-engine",
+            "sdk-jackson",
+            "sdk-rabbit",
+            "sdk-pulsar",
+            "sdk-spring",
+            "cli")) {
       try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src"))) {
         files.forEach(each -> paths.add(each.toUri().getPath()));
       }
@@ -36,7 +44,7 @@ final class EnginePageTest {
 
   @Test
   void classes_exist() {
-    String diagram = page.split("```", -1)[1];
+    String diagram = page.split("```", -1)[3];
 
     assertThat(Stream.concat(find(IN_TEXT, page), find(IN_DIAGRAM, diagram)))
         .isNotEmpty()

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The interface between the engine and a broker. The adapters for RabbitMQ and Pulsar implement it.
- * An adapter opens connections and channels, and converts messages. The engine makes all decisions,
- * such as when to reconnect. Thread-safe.
+ * An adapter opens connections and channels, converts messages, and decides what depends on its
+ * broker, such as how to change a prefetch. The engine decides the rest. Thread-safe.
  */
 public interface Broker {
   /** Returns the broker's product name and address, such as {@code RabbitMQ at localhost:5672}. */
