@@ -41,13 +41,19 @@ final class RepeatedFailures {
 
   private final int concurrency;
   private int netSuccesses;
-  private int toIgnore; // of rule 1
-  private int toCount; // of rule 2
-  private boolean waitedInVain; // whether rule 2 has ignored a failure since netSuccesses began
 
-  // Of rule 4: the messages that have failed since the last success, and did not keep failing.
+  /** How many messages may still begin to keep failing unnoticed, until the next success. */
+  private int toIgnore;
+
+  /** How many failures of messages that keep failing still count, since one has recovered. */
+  private int toCount;
+
+  /** Whether such a failure was ignored since a failed message has last succeeded. */
+  private boolean waitedInVain;
+
+  // The messages that have failed since the last success, apart from those that keep failing.
   private int newFailures; // 2 stands for any higher number
-  private long newlyFailed;
+  private long newlyFailed; // the last of them
 
   RepeatedFailures(int concurrency) {
     this.concurrency = concurrency;
@@ -61,7 +67,7 @@ final class RepeatedFailures {
     return waitedInVain && netSuccesses >= NET_SUCCESSES_TO_RESTORE;
   }
 
-  /** Returns whether rule 4 applies to a message. */
+  /** Returns whether no other message has begun to fail, beside those that keep failing. */
   boolean isOnlyNewFailure(long message) {
     return waitedInVain
         && onlyNewMessagesSucceed()
@@ -91,25 +97,42 @@ final class RepeatedFailures {
 
   /** Records an outage failure, and returns whether it says something about the dependency. */
   boolean failed(@Nullable OutageFailure earlier, OutageFailure latest) {
-    if (!latest.keepsFailing() && (newFailures == 0 || newlyFailed != latest.message())) {
-      newFailures = Math.min(2, newFailures + 1);
-      newlyFailed = latest.message();
+    if (!latest.keepsFailing()) {
+      recordNewFailure(latest.message());
     }
     if (earlier == null) {
       netSuccesses = Math.max(0, netSuccesses - 1);
       return true;
     }
     if (earlier.keepsFailing()) {
-      boolean counts = toCount > 0;
-      toCount -= counts ? 1 : 0;
-      waitedInVain |= !counts;
-      return counts;
+      return countsAfterRecovery();
     }
-    if (!latest.keepsFailing()) {
-      return !isOnlyNewFailure(latest.message());
+    return latest.keepsFailing() ? exceedsOnePerHandler() : !isOnlyNewFailure(latest.message());
+  }
+
+  private void recordNewFailure(long message) {
+    if (newFailures == 0 || newlyFailed != message) {
+      newFailures = Math.min(2, newFailures + 1);
+      newlyFailed = message;
     }
-    boolean ignored = toIgnore > 0;
-    toIgnore -= ignored ? 1 : 0;
-    return !ignored;
+  }
+
+  /** For a further failure of a message that keeps failing. */
+  private boolean countsAfterRecovery() {
+    if (toCount == 0) {
+      waitedInVain = true;
+      return false;
+    }
+    toCount--;
+    return true;
+  }
+
+  /** For the failure with which a message begins to keep failing. */
+  private boolean exceedsOnePerHandler() {
+    if (toIgnore == 0) {
+      return true;
+    }
+    toIgnore--;
+    return false;
   }
 }

@@ -31,7 +31,7 @@ public record HandlerStack(String place, boolean waits, List<String> lines) {
   /** Interceptors and advices run outside the innermost of these classes. */
   private static final Pattern CALLER =
       Pattern.compile(
-          "io\\.floatvalve\\.internal\\.consume\\.handle\\.(HandlerChain|BatchCall)"
+          "io\\.floatvalve\\.internal\\.consume\\.handle\\.(HandlerChain|BatchAttempts|BatchCall)"
               + "|io\\.floatvalve\\.rabbitmq\\.Replier"
               + "|org\\.springframework\\..*\\.AbstractMessageListenerContainer");
 

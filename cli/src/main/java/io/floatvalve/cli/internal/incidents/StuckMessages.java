@@ -53,20 +53,27 @@ record StuckMessages(Recording run, Instances instances, Findings findings) {
     for (int i = 0; i < all.size(); i++) {
       Incident known = all.get(i);
       if (known.concerns(time.finding()) && known.kind().hasFailedCalls() && causes(known, found)) {
-        Span whole = new Span(known.span().start(), found.span().end());
-        all.set(
-            i,
-            known.with(new Incident(known.kind(), known.owner(), whole, "").in(known.instances())));
+        all.set(i, prolonged(known, found.span().end()));
         return;
       }
     }
-    replace(
-        all,
-        found,
-        each ->
-            each.kind() == Kind.FAILURES && beginTogether(each, found) && !doMostCallsFail(each));
+    replace(all, found, each -> areItsFirstFailures(each, found));
   }
 
+  private static Incident prolonged(Incident known, double end) {
+    Span whole = new Span(known.span().start(), end);
+    return known.with(new Incident(known.kind(), known.owner(), whole, "").in(known.instances()));
+  }
+
+  private boolean areItsFirstFailures(Incident other, Incident blocked) {
+    return other.kind() == Kind.FAILURES
+        && beginTogether(other, blocked)
+        && !doMostCallsFail(other);
+  }
+
+  /**
+   * Returns whether a general failure explains the blocked key, which is then only a part of it.
+   */
   private boolean causes(Incident failures, Incident blocked) {
     if (!beginTogether(failures, blocked)) {
       return failures.span().sharedSeconds(blocked.span()) > MOST * blocked.span().seconds();
@@ -79,12 +86,16 @@ record StuckMessages(Recording run, Instances instances, Findings findings) {
   /** {@code handler-slow} also means that all calls are slower, which the latencies show. */
   private void addHungCall(List<Incident> all, Occurrence time) {
     Incident found = incident(time, sinceStartOfCall(time), FindingMeaning.HANDLER_SLOW);
-    if (longestCallSeconds(time) >= time.span().seconds() / 2
-        || all.stream()
-            .filter(each -> each.concerns(time.finding()) && each.kind() != Kind.UNKNOWN)
-            .noneMatch(each -> each.covers(found.span()))) {
+    boolean isOneLongCall = longestCallSeconds(time) >= time.span().seconds() / 2;
+    if (isOneLongCall || !isExplained(all, time, found)) {
       replace(all, found, each -> each.kind() == Kind.HANDLER && endTogether(each, found));
     }
+  }
+
+  private static boolean isExplained(List<Incident> all, Occurrence time, Incident found) {
+    return all.stream()
+        .filter(each -> each.concerns(time.finding()) && each.kind() != Kind.UNKNOWN)
+        .anyMatch(each -> each.covers(found.span()));
   }
 
   private Incident incident(Occurrence time, Span whole, FindingMeaning meaning) {
@@ -100,6 +111,7 @@ record StuckMessages(Recording run, Instances instances, Findings findings) {
         .in(affected.size() < instances.during(owner, span).size() ? affected : List.of());
   }
 
+  /** Adds an incident in place of its parts and its backlog, and gives it their longest wait. */
   private void replace(List<Incident> all, Incident found, Predicate<Incident> isPart) {
     List<Incident> parts =
         all.stream()

@@ -91,8 +91,8 @@ public final class InboundDelivery extends KeyOrder.KeyedEntry implements BackOf
 
   private OutageHistory outage; // written under the consumer's lock
   private boolean overdue; // written by SlowHandlers, under the consumer's lock
-  private boolean sharedItsCall; // written by BatchCall
-  private volatile @Nullable SplitBatch splitBatch; // written by BatchCall
+  private boolean sharedItsCall; // written by BatchAttempts
+  private volatile @Nullable SplitBatch splitBatch; // written by BatchAttempts
   private boolean undecodable; // written by a handler that decodes the message itself
 
   private CrashHistory crashes = CrashHistory.NONE; // written by CrashGuard

@@ -102,29 +102,42 @@ final class PrefetchShares {
     int free = ceiling;
     for (int i = 0; i < shares.length; i++) {
       takenFromAll += loads.get(i).recentlyTaken();
-      free -= reserved(i) - 1;
+      free -= reserved(i) - 1; // the first permit of each partition does not count
     }
     for (int i = 0; i < shares.length; i++) {
-      Load load = loads.get(i);
-      int wanted = wanted(load, takenFromAll);
-      if (shares[i] < (int) (SMALL_SHARE * total) && wanted >= 2 * shares[i]) {
-        int reserved = reserved(i);
-        shares[i] = Math.min(wanted, reserved + Math.max(0, free));
-        free -= Math.max(0, shares[i] - reserved);
-        missing += isHeldBack(load, shares[i], wanted) ? wanted - shares[i] : 0;
+      int wanted = wanted(loads.get(i), takenFromAll);
+      boolean isSmall = shares[i] < (int) (SMALL_SHARE * total);
+      if (isSmall && wanted >= 2 * shares[i]) {
+        free -= raise(i, wanted, Math.max(0, free));
       }
     }
-    missing += missing > 0 ? Math.max(0, -free) : 0;
+    if (missing > 0 && free < 0) {
+      missing -= free; // what is beyond the ceiling already must end too
+    }
   }
 
+  /** Raises a share as far as the free permits allow, and returns how many of them it takes. */
+  private int raise(int index, int wanted, int free) {
+    int reserved = reserved(index);
+    shares[index] = Math.min(wanted, reserved + free);
+    if (isHeldBack(loads.get(index), shares[index], wanted)) {
+      missing += wanted - shares[index];
+    }
+    return Math.max(0, shares[index] - reserved);
+  }
+
+  /** A partition wants the part of the prefetch that it supplies of the messages. */
   private int wanted(Load load, double takenFromAll) {
-    return load.busyPeriods() < PERIODS_BEFORE_EXTRA
-        ? 0
-        : (int)
-            Math.round(
-                load.recentlyTaken() * Math.min(PERMITS_PER_RECENT_MESSAGE, total / takenFromAll));
+    if (load.busyPeriods() < PERIODS_BEFORE_EXTRA) {
+      return 0;
+    }
+    double permitsPerMessage = Math.min(PERMITS_PER_RECENT_MESSAGE, total / takenFromAll);
+    return (int) Math.round(load.recentlyTaken() * permitsPerMessage);
   }
 
+  /**
+   * Returns whether a busy partition lacks so many permits that idle ones should give theirs up.
+   */
   private boolean isHeldBack(Load load, int share, int wanted) {
     return load.busyPeriods() >= PERIODS_BEFORE_RECLAIM
         && load.recentlyTaken() >= 2 * share
@@ -136,10 +149,12 @@ final class PrefetchShares {
     return Math.max(loads.get(index).size(), due(index));
   }
 
+  /** Returns the permits that a partition gets if all are busy. */
   private int due(int index) {
     return Math.max(shares[index], loads.get(index).active() ? equalShare : 1);
   }
 
+  /** Returns the permits that a partition has kept from a busier time. */
   private int excess(int index) {
     return reserved(index) - due(index);
   }
