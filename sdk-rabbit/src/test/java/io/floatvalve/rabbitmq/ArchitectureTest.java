@@ -57,6 +57,7 @@ class ArchitectureTest {
         "retry",
         "subscription",
         "prefetch",
+        "delivery",
         "deadletter",
         "publish",
         "topology",

@@ -5,7 +5,7 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.spi.ReceiveLink;
-import io.floatvalve.rabbitmq.internal.prefetch.ConsumerKind;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumerKind;
 import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;

@@ -8,7 +8,7 @@ import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.Received;
 import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
 import io.floatvalve.rabbitmq.internal.connection.WriteBuffer;
-import io.floatvalve.rabbitmq.internal.prefetch.ConsumerKind;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumerKind;
 import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.rabbitmq.internal.subscription.StreamOffset;
 import io.floatvalve.testkit.FaultProxy;

@@ -3,6 +3,8 @@ package io.floatvalve.rabbitmq.internal.prefetch;
 import com.rabbitmq.client.Channel;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.delivery.ChannelConsumer;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumedQueue;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq.internal.prefetch;
 
+import io.floatvalve.rabbitmq.internal.delivery.ChannelConsumer;
 import java.io.IOException;
 
 /**

@@ -1,6 +1,8 @@
 package io.floatvalve.rabbitmq.internal.prefetch;
 
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import io.floatvalve.rabbitmq.internal.delivery.ChannelConsumer;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumedQueue;
 import java.io.IOException;
 import java.util.Map;
 import org.slf4j.Logger;

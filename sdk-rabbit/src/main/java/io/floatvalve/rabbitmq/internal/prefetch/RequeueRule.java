@@ -1,6 +1,8 @@
 package io.floatvalve.rabbitmq.internal.prefetch;
 
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.delivery.AckSender;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumedQueue;
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
 import java.time.Duration;

@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq.internal.prefetch;
 
+import io.floatvalve.rabbitmq.internal.delivery.AckSender;
+import io.floatvalve.rabbitmq.internal.delivery.ChannelConsumer;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
 import java.io.IOException;
 

@@ -1,7 +1,4 @@
-/**
- * Controls how many messages a channel holds: its consumers, their prefetch and their
- * acknowledgements.
- */
+/** Controls how many messages a channel holds, by replacing its consumers. */
 @NullMarked
 package io.floatvalve.rabbitmq.internal.prefetch;
 

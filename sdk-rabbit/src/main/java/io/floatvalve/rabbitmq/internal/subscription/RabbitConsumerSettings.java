@@ -1,6 +1,6 @@
 package io.floatvalve.rabbitmq.internal.subscription;
 
-import io.floatvalve.rabbitmq.internal.prefetch.ConsumerKind;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumerKind;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

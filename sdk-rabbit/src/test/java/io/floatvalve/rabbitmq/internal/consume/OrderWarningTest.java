@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.rabbitmq.internal.connection.BrokerVersion;
-import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
-import io.floatvalve.rabbitmq.internal.prefetch.ConsumerKind;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumedQueue;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumerKind;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
 import io.floatvalve.testkit.CapturedLog;

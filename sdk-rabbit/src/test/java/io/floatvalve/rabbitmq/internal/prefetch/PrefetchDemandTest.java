@@ -3,6 +3,8 @@ package io.floatvalve.rabbitmq.internal.prefetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.rabbitmq.internal.connection.BrokerVersion;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumedQueue;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumerKind;
 import io.floatvalve.rabbitmq.internal.prefetch.PrefetchCeiling.Limit;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;

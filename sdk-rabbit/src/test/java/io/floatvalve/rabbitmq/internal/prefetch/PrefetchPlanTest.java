@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.rabbitmq.internal.connection.BrokerVersion;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumedQueue;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumerKind;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;

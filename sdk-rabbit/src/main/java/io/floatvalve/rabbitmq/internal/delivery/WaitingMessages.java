@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.prefetch;
+package io.floatvalve.rabbitmq.internal.delivery;
 
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import java.util.ArrayDeque;
@@ -54,7 +54,7 @@ public final class WaitingMessages {
   }
 
   /** Sorts up to the last message that matches. Equal messages keep their order. */
-  void sortUpToLast(Predicate<ReceivedMessage> matches, Comparator<ReceivedMessage> order) {
+  public void sortUpToLast(Predicate<ReceivedMessage> matches, Comparator<ReceivedMessage> order) {
     List<ReceivedMessage> sorted = new ArrayList<>(messages);
     int end = sorted.size();
     while (end > 0 && !matches.test(sorted.get(end - 1))) {

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.prefetch;
+package io.floatvalve.rabbitmq.internal.delivery;
 
 import io.floatvalve.rabbitmq.internal.connection.BrokerVersion;
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
@@ -9,7 +9,7 @@ import java.util.Map;
 
 /**
  * Describes the queue that a channel consumes, with the facts about its consumer and its broker
- * from which {@link PrefetchPlan} is derived.
+ * from which {@code PrefetchPlan} is derived.
  *
  * @param exclusive whether the consumer is exclusive
  * @param arguments the arguments of the consumers
@@ -42,7 +42,7 @@ public record ConsumedQueue(
     return properties.singleActive() == Answer.YES;
   }
 
-  boolean isSingleActiveQuorum() {
+  public boolean isSingleActiveQuorum() {
     return isSingleActive() && properties.type() == QueueType.QUORUM;
   }
 
@@ -52,14 +52,14 @@ public record ConsumedQueue(
   }
 
   /** Returns how often a quorum queue has taken the message back, for whatever reason. */
-  long requeuesOf(ReceivedMessage message) {
+  public long requeuesOf(ReceivedMessage message) {
     Object acquired = version.isAtLeast(4, 3) ? message.header("x-acquired-count") : null;
     Object count = acquired != null ? acquired : message.header("x-delivery-count");
     return message.redelivered() && count instanceof Number number ? number.longValue() : 0;
   }
 
   /** On 4.3, a count that comes from an earlier queue is in both headers until a requeue. */
-  boolean showsOwnRequeues(ReceivedMessage message) {
+  public boolean showsOwnRequeues(ReceivedMessage message) {
     return version.isAtLeast(4, 3)
         && message.header("x-acquired-count") instanceof Number acquired
         && message.header("x-delivery-count") instanceof Number failed

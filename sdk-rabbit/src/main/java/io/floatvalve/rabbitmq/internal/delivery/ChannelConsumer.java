@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.prefetch;
+package io.floatvalve.rabbitmq.internal.delivery;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.DefaultConsumer;
@@ -8,11 +8,11 @@ import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
 /**
  * One AMQP consumer of the consumed queue, with its consumer tag and its prefetch. It passes the
  * broker's deliveries on to the subscription. AMQP cannot change the prefetch of a consumer, so
- * {@link PrefetchSwitcher} normally creates a new one for each change.
+ * {@code PrefetchSwitcher} normally creates a new one for each change.
  */
 public final class ChannelConsumer extends DefaultConsumer {
   /** Is called on the reader thread of RabbitMQ's client, without the lock of the subscription. */
-  interface Listener {
+  public interface Listener {
     void acceptedByBroker();
 
     void bufferMessage(
@@ -36,14 +36,14 @@ public final class ChannelConsumer extends DefaultConsumer {
    * @param prefetch the limit of unacknowledged messages; 0 for the default consumer of a channel,
    *     which is never subscribed
    */
-  ChannelConsumer(Listener listener, String tag, int prefetch) {
+  public ChannelConsumer(Listener listener, String tag, int prefetch) {
     super(null); // the superclass only stores the channel
     this.listener = listener;
     this.tag = tag;
     this.prefetch = prefetch;
   }
 
-  String tag() {
+  public String tag() {
     return tag;
   }
 
@@ -52,12 +52,12 @@ public final class ChannelConsumer extends DefaultConsumer {
   }
 
   /** Must be called before the consumer subscribes again with its tag. */
-  void setPrefetch(int prefetch) {
+  public void setPrefetch(int prefetch) {
     this.prefetch = prefetch;
   }
 
   /** Returns whether the prefetch is used up. Caller must hold the subscription's lock. */
-  boolean isFull() {
+  public boolean isFull() {
     return deliveries.outstanding() >= prefetch;
   }
 
@@ -68,12 +68,12 @@ public final class ChannelConsumer extends DefaultConsumer {
   /**
    * Returns how many messages this consumer has received. Caller must hold the subscription's lock.
    */
-  long delivered() {
+  public long delivered() {
     return delivered;
   }
 
   /** Caller must hold the subscription's lock. */
-  void countDelivery() {
+  public void countDelivery() {
     delivered++;
   }
 

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.prefetch;
+package io.floatvalve.rabbitmq.internal.delivery;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Method;
@@ -50,7 +50,7 @@ public final class AckSender implements ConnectionTimer.Task {
    * Commands that the broker should get all or not at all, so they share one write to the socket.
    * The acknowledgements that are due stand between them.
    */
-  record Group(Method first, @Nullable Method last) {}
+  public record Group(Method first, @Nullable Method last) {}
 
   private final Subscription subscription;
   private final Channel channel;
@@ -98,12 +98,12 @@ public final class AckSender implements ConnectionTimer.Task {
     runAt(0);
   }
 
-  void send(Group next) {
+  public void send(Group next) {
     group = next;
     runAt(0);
   }
 
-  boolean isGroupWritten() {
+  public boolean isGroupWritten() {
     return group == null;
   }
 

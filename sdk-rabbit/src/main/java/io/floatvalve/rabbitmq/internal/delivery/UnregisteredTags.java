@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.prefetch;
+package io.floatvalve.rabbitmq.internal.delivery;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.DefaultConsumer;
@@ -24,11 +24,11 @@ public final class UnregisteredTags extends DefaultConsumer
     this.unknown = new ChannelConsumer(listener, "", 0);
   }
 
-  void add(ChannelConsumer consumer) {
+  public void add(ChannelConsumer consumer) {
     consumers.put(consumer.tag(), consumer);
   }
 
-  void remove(ChannelConsumer consumer) {
+  public void remove(ChannelConsumer consumer) {
     consumers.remove(consumer.tag());
   }
 

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.prefetch;
+package io.floatvalve.rabbitmq.internal.delivery;
 
 /**
  * Whose handler a consumer feeds. The rest of the adapter never asks for the kind itself, so these

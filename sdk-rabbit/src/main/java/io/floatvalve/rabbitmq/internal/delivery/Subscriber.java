@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.prefetch;
+package io.floatvalve.rabbitmq.internal.delivery;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Consumer;
