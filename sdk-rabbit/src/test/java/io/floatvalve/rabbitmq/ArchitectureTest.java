@@ -57,6 +57,7 @@ class ArchitectureTest {
         "retry",
         "subscription",
         "prefetch",
+        "delivery",
         "deadletter",
         "publish",
         "topology",
@@ -64,6 +65,20 @@ class ArchitectureTest {
         "message",
         "connection",
         "address");
+  }
+
+  /** The other classes ask what a kind does, so that all differences stand in one place. */
+  @Test
+  void switchedListener_isNamedOnlyByTheBuilder() {
+    noClasses()
+        .that()
+        .haveNameNotMatching(".*\\.(ConsumerKind|QueueConsumerBuilder|RabbitConsumerSettings)")
+        .should()
+        .accessFieldWhere(
+            describe(
+                "is a kind", field -> field.getTargetOwner().getName().endsWith(".ConsumerKind")))
+        .allowEmptyShould(false)
+        .check(MAIN);
   }
 
   @Test

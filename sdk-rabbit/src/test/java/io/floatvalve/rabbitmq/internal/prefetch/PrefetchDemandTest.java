@@ -3,6 +3,8 @@ package io.floatvalve.rabbitmq.internal.prefetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.rabbitmq.internal.connection.BrokerVersion;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumedQueue;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumerKind;
 import io.floatvalve.rabbitmq.internal.prefetch.PrefetchCeiling.Limit;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
@@ -18,7 +20,14 @@ class PrefetchDemandTest {
   private static ConsumedQueue quorumQueue(boolean ordered, boolean switched) {
     var properties = QueueProperties.of(QueueDeclaration.durable("orders", "quorum"));
     return new ConsumedQueue(
-        "orders", false, Map.of(), properties, new BrokerVersion(4, 2), ordered, false, switched);
+        "orders",
+        false,
+        Map.of(),
+        properties,
+        new BrokerVersion(4, 2),
+        ordered,
+        false,
+        switched ? ConsumerKind.SWITCHED_LISTENER : ConsumerKind.OWN);
   }
 
   @ParameterizedTest

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.rabbitmq.internal.connection.BrokerVersion;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumedQueue;
+import io.floatvalve.rabbitmq.internal.delivery.ConsumerKind;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
@@ -91,7 +93,7 @@ class PrefetchPlanTest {
         new BrokerVersion(Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1])),
         facts.contains("ordered"),
         facts.contains("one-tag"),
-        facts.contains("switched"));
+        facts.contains("switched") ? ConsumerKind.SWITCHED_LISTENER : ConsumerKind.OWN);
   }
 
   private static Answer answer(List<String> facts, String fact) {

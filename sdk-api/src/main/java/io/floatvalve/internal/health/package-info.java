@@ -1,8 +1,0 @@
-/**
- * Diagnoses publishers and consumers. The engines pass snapshots of their counters to pure rules,
- * which return findings with advice.
- */
-@NullMarked
-package io.floatvalve.internal.health;
-
-import org.jspecify.annotations.NullMarked;
