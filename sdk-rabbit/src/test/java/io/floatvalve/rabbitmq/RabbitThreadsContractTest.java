@@ -4,8 +4,10 @@ import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.ThreadsContract;
+import org.junit.jupiter.api.Tag;
 
 @NeedsRabbit
+@Tag("slow")
 class RabbitThreadsContractTest extends ThreadsContract {
   @Override
   protected BrokerUnderTest broker() {

@@ -15,6 +15,7 @@ import io.floatvalve.testkit.TlsProxy;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -35,6 +36,7 @@ import org.testcontainers.utility.DockerImageName;
  * Checks that the address of the broker can come from Testcontainers or Docker Compose. No
  * container is started.
  */
+@Tag("slow")
 final class ServiceConnectionTest {
   @TempDir private Path folder;
 

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** Compares the lists of dependencies with the bills of materials of the published modules. */
 @DisabledIfSystemProperty(named = "cyclonedx.skip", matches = "true")
+@Tag("slow")
 final class DependenciesTest {
   private static final Path PAGE = PublishedModules.ROOT.resolve("docs/versions.md");
   private static final Pattern PAGE_ROW =

@@ -24,6 +24,7 @@ final class QuickTestsTest {
     assertThat(tags.find()).isTrue();
     assertThat(ROOT.resolve(module).resolve("pom.xml"))
         .content()
-        .contains("<groups>" + tags.group(1) + "</groups>", "<id>all-tests</id>");
+        .contains(
+            "<groups>" + tags.group(1).replace("&", "&amp;") + "</groups>", "<id>all-tests</id>");
   }
 }

@@ -11,6 +11,7 @@ import io.floatvalve.simulation.broker.Instance;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A batch handler reaches its rate limit, and keeps it when its calls fail. */
+@Tag("slow")
 final class BatchRateLimitTest {
   private static final Duration MAX_WAIT = Duration.ofMillis(200);
   private static final int SIZE = 100;

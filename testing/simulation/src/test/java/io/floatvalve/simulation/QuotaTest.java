@@ -10,12 +10,14 @@ import io.floatvalve.simulation.broker.SimulatedBroker.Style;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The promises of {@code docs/rate-limits.md}. */
+@Tag("slow")
 final class QuotaTest {
   @RegisterExtension final SimulatedTime time = new SimulatedTime();
   private final SimulatedBroker broker = time.broker.style(Style.PULSAR);

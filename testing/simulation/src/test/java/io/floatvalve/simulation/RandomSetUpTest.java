@@ -18,9 +18,15 @@ final class RandomSetUpTest {
     SimulatedTime.assumeAvailable();
   }
 
+  @Test
+  void promisesAreKept() {
+    promisesAreKept_withFurtherSeeds(0);
+  }
+
+  @Tag("slow")
   @ParameterizedTest
-  @ValueSource(longs = {0, 250, 500, 750})
-  void promisesAreKept(long first) {
+  @ValueSource(longs = {250, 500, 750})
+  void promisesAreKept_withFurtherSeeds(long first) {
     LongStream.range(first, first + 250).forEach(RandomSetUp::run);
   }
 
@@ -41,6 +47,7 @@ final class RandomSetUpTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, 10})
+  @Tag("slow")
   void healthyService_hasNoFalseFinding_andItsTroubleIsFound(long first) {
     LongStream.range(first, first + 10).forEach(seed -> RandomService.ofSeed(seed).run());
   }
@@ -52,11 +59,13 @@ final class RandomSetUpTest {
   }
 
   @Test
+  @Tag("slow")
   void twoThreadsThatUseTheLifeCycleAtOnce_keepThePromisesOfEachCall() {
     LongStream.range(0, 100).forEach(seed -> new RandomPairs(seed).run());
   }
 
   @Test
+  @Tag("slow")
   void window_isNoDisadvantage() {
     List<RandomTraffic> setUps = LongStream.range(0, 150).mapToObj(RandomTraffic::new).toList();
 
@@ -66,6 +75,7 @@ final class RandomSetUpTest {
   }
 
   @Test
+  @Tag("slow")
   void seed_givesTheSameRunInAnotherJvm() throws Exception {
     long here = LongStream.range(0, 40).map(RandomSetUp::run).reduce(0, (a, b) -> 31 * a + b);
 
