@@ -13,7 +13,8 @@ import tools.jackson.databind.json.JsonMapper;
 /** The builder of a native image only warns if its metadata names something that was renamed. */
 final class ReflectConfigTest {
   @ParameterizedTest
-  @ValueSource(strings = {"floatvalve-api", "floatvalve-engine", "floatvalve-jackson", "floatvalve-test"})
+  @ValueSource(
+      strings = {"floatvalve-api", "floatvalve-engine", "floatvalve-jackson", "floatvalve-test"})
   void metadataOfAJar_namesExistingClassesAndMembers(String module) throws Exception {
     String path = "META-INF/native-image/io.floatvalve/" + module + "/reflect-config.json";
     JsonNode entries =
