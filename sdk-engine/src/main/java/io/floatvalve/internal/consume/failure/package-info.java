@@ -1,4 +1,4 @@
-/** What is known about the failure of a message. */
+/** What is known about the failure of a message. {@code settle} decides what becomes of it. */
 @NullMarked
 package io.floatvalve.internal.consume.failure;
 
