@@ -1,5 +1,6 @@
 package io.floatvalve.internal.publish;
 
+import java.util.function.Function;
 import static io.floatvalve.internal.base.Bounds.within;
 
 import io.floatvalve.Codec;
@@ -37,6 +38,8 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   private final Address address;
   private final Set<Setting> chosen = EnumSet.noneOf(Setting.class);
   private String name;
+  private @Nullable Function<? super T, @Nullable String> keyOf;
+  private @Nullable Function<? super T, @Nullable String> idOf;
   private Duration timeout = Duration.ofSeconds(30);
   private boolean timeoutIsDeadline;
   private boolean resendUnconfirmed;
@@ -122,6 +125,18 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   }
 
   @Override
+  public B keyedBy(Function<? super T, @Nullable String> key) {
+    keyOf = Objects.requireNonNull(key, "key");
+    return self();
+  }
+
+  @Override
+  public B identifiedBy(Function<? super T, @Nullable String> id) {
+    idOf = Objects.requireNonNull(id, "id");
+    return self();
+  }
+
+  @Override
   public B timeout(Duration timeout) {
     this.timeout = within("timeout", timeout, Duration.ofMillis(1), Duration.ofDays(1));
     timeoutIsDeadline = true;
@@ -177,7 +192,11 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   public Publisher<T> open() {
     publishers.applyOverrides(name, this);
     Interceptor bound = new BrokerEndpoint(publishers.broker(), address, null).bind(interceptor);
-    return new CodecPublisher<>(address.name(), publishers.open(settings()), codec, bound);
+    return new CodecPublisher<>(address.name(), publishers.open(settings()), encoder(), bound);
+  }
+
+  private ValueEncoder<T> encoder() {
+    return new ValueEncoder<>("publisher '" + name + "'", codec, keyOf, idOf);
   }
 
   /** The application may choose a timeout at which messages fail, but must not get one unasked. */

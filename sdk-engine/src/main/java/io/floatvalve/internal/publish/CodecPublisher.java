@@ -1,6 +1,5 @@
 package io.floatvalve.internal.publish;
 
-import io.floatvalve.Codec;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Latency;
 import io.floatvalve.Message;
@@ -49,7 +48,7 @@ final class CodecPublisher<T> implements Publisher<T>, RequestPublisher<T>, Repl
 
   private final String destination;
   private final PublisherEngine engine;
-  private final Codec<T> codec;
+  private final ValueEncoder<T> encoder;
   private final @Nullable Interceptor interceptor;
   private final boolean partOfHandlers;
   private final Function<Message, CompletableFuture<PublishOutcome>> send;
@@ -58,11 +57,11 @@ final class CodecPublisher<T> implements Publisher<T>, RequestPublisher<T>, Repl
   CodecPublisher(
       String destination,
       PublisherEngine engine,
-      Codec<T> codec,
+      ValueEncoder<T> encoder,
       @Nullable Interceptor interceptor) {
     this.destination = destination;
     this.engine = engine;
-    this.codec = codec;
+    this.encoder = encoder;
     this.interceptor = interceptor;
     this.partOfHandlers = engine.settings().partOfHandlers();
     this.send = engine::publish;
@@ -71,12 +70,12 @@ final class CodecPublisher<T> implements Publisher<T>, RequestPublisher<T>, Repl
 
   @Override
   public void publish(T value) {
-    publish(encode(value));
+    publish(encoder.encode(value));
   }
 
   @Override
   public void publish(T value, Consumer<Message.Builder> properties) {
-    publish(encode(value, properties));
+    publish(encoder.encode(value, properties));
   }
 
   @Override
@@ -89,7 +88,7 @@ final class CodecPublisher<T> implements Publisher<T>, RequestPublisher<T>, Repl
   @Override
   public CompletableFuture<PublishOutcome> publishAwaited(
       T value, Consumer<Message.Builder> properties) {
-    return intercept(encode(value, properties), sendAwaited);
+    return intercept(encoder.encode(value, properties), sendAwaited);
   }
 
   @Override
@@ -122,15 +121,15 @@ final class CodecPublisher<T> implements Publisher<T>, RequestPublisher<T>, Repl
    * That requires a collection of the JDK, because another iterable may reuse one array.
    */
   private Iterator<Message> encodeAll(Iterable<? extends T> values) {
-    if (codec.equals(Codec.bytes())
+    if (encoder.onlyCopiesBytes()
         && values instanceof Collection<?> all
         && values.getClass().getClassLoader() == null) {
       List<T> arrays = new ArrayList<>(all.size());
       values.forEach(each -> arrays.add(Objects.requireNonNull(each, "value")));
-      return arrays.stream().map(this::encode).iterator();
+      return arrays.stream().map(encoder::encode).iterator();
     }
     List<Message> messages = new ArrayList<>();
-    values.forEach(each -> messages.add(encode(each)));
+    values.forEach(each -> messages.add(encoder.encode(each)));
     return messages.iterator();
   }
 
@@ -183,13 +182,13 @@ final class CodecPublisher<T> implements Publisher<T>, RequestPublisher<T>, Repl
 
   @Override
   public CompletableFuture<PublishOutcome> publishAsync(T value) {
-    return publishAsync(encode(value));
+    return publishAsync(encoder.encode(value));
   }
 
   @Override
   public CompletableFuture<PublishOutcome> publishAsync(
       T value, Consumer<Message.Builder> properties) {
-    return publishAsync(encode(value, properties));
+    return publishAsync(encoder.encode(value, properties));
   }
 
   @Override
@@ -267,23 +266,6 @@ final class CodecPublisher<T> implements Publisher<T>, RequestPublisher<T>, Repl
   private MessagingException interceptorException(Throwable cause) {
     return new MessagingException(
         this + ": the interceptor failed: " + Printable.describe(cause), cause);
-  }
-
-  private Message encode(T value) {
-    Objects.requireNonNull(value, "value");
-    try {
-      return Objects.requireNonNull(codec.encode(value), "the codec returned null");
-    } catch (Exception e) {
-      throw new MessagingException(
-          this + ": the codec cannot encode a value: " + Printable.describe(e), e);
-    }
-  }
-
-  private Message encode(T value, Consumer<Message.Builder> properties) {
-    Objects.requireNonNull(properties, "properties");
-    Message.Builder builder = encode(value).toBuilder();
-    properties.accept(builder);
-    return builder.build();
   }
 
   @Override
