@@ -50,6 +50,11 @@
       </dependency>
       <dependency>
         <groupId>io.floatvalve</groupId>
+        <artifactId>floatvalve-jdbc</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.floatvalve</groupId>
         <artifactId>floatvalve-test</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -46,6 +46,10 @@ final class Descriptions {
       case "latency.sum.seconds" -> "Sum of the recorded latencies";
       case "backlog" -> "Messages at the broker that are not acknowledged yet";
       case "dead.letters" -> "Messages in the dead-letter queue or topic";
+      case "floatvalve.outbox.rows" -> "Rows that wait in the outbox, counted up to a limit";
+      case "floatvalve.outbox.failing" -> "Rows of the outbox whose last attempt has failed";
+      case "floatvalve.outbox.oldest.seconds" -> "Age of the oldest row in the outbox";
+      case "floatvalve.inbox.duplicates" -> "Messages that the inbox has skipped";
       case "floatvalve.health.status" -> "Messaging objects whose health has this status";
       case "floatvalve.health.finding" -> "Current findings of the health check";
       default -> null;

@@ -1,5 +1,7 @@
 package io.floatvalve.micrometer;
 
+import java.util.function.Supplier;
+import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.Delivery;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
@@ -39,7 +41,7 @@ import org.slf4j.MDC;
  * does not grow with the number of queues or topics.
  */
 @SuppressWarnings("try") // a scope is only opened and closed
-public final class ObservationInterceptor implements Interceptor {
+public final class ObservationInterceptor implements OutboxInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(ObservationInterceptor.class);
 
   /** The key under which Micrometer Tracing puts the trace into the logging context. */
@@ -77,14 +79,56 @@ public final class ObservationInterceptor implements Interceptor {
       Message message,
       Function<Message, CompletableFuture<PublishOutcome>> next) {
     Map<String, String> headers = new LinkedHashMap<>();
+    Observation observation =
+        start(create("publish", "send", sending(headers), destination, message));
+    return observe(observation, () -> next.apply(withMissingHeaders(message, headers)));
+  }
+
+  /**
+   * Creates the observation {@code floatvalve.create} for the call of an outbox, and adds its trace
+   * headers.
+   *
+   * @since 0.11.0
+   */
+  @Override
+  public Message store(String destination, Message message) {
+    Map<String, String> headers = new LinkedHashMap<>();
+    stop(start(create("create", "create", sending(headers), destination, message)), null);
+    return withMissingHeaders(message, headers);
+  }
+
+  /**
+   * Publishes the message within an observation that continues the trace in its headers.
+   *
+   * @since 0.11.0
+   */
+  @Override
+  public CompletableFuture<PublishOutcome> relay(
+      String destination,
+      Message message,
+      Function<Message, CompletableFuture<PublishOutcome>> next) {
+    // Only this kind of context takes its parent from headers.
+    ReceiverContext<Message> context =
+        new ReceiverContext<>(ObservationInterceptor::textHeader, Kind.PRODUCER);
+    context.setCarrier(message);
+    context.setRemoteServiceName(system());
+    Observation observation = start(create("publish", "send", context, destination, message));
+    return observe(observation, () -> next.apply(message));
+  }
+
+  private SenderContext<Map<String, String>> sending(Map<String, String> headers) {
     SenderContext<Map<String, String>> context =
         new SenderContext<>((carrier, name, value) -> headers.put(name, value), Kind.PRODUCER);
     context.setCarrier(headers);
     context.setRemoteServiceName(system());
-    Observation observation = start(create("publish", "send", context, destination, message));
+    return context;
+  }
+
+  private CompletableFuture<PublishOutcome> observe(
+      Observation observation, Supplier<CompletableFuture<PublishOutcome>> publish) {
     CompletableFuture<PublishOutcome> outcome;
     try (var unused = observation.openScope()) {
-      outcome = next.apply(withMissingHeaders(message, headers));
+      outcome = publish.get();
     } catch (Throwable e) {
       stop(observation, e);
       throw e;

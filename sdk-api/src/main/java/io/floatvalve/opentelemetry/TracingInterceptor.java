@@ -1,5 +1,6 @@
 package io.floatvalve.opentelemetry;
 
+import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.Delivery;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
@@ -42,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * messaging.rabbitmq.destination.routing_key}, unless that is empty. A consumer on Pulsar adds
  * {@code messaging.destination.subscription.name}.
  */
-public final class TracingInterceptor implements Interceptor {
+public final class TracingInterceptor implements OutboxInterceptor {
   private static final TextMapGetter<Map<String, Object>> HEADERS =
       new TextMapGetter<>() {
         @Override
@@ -139,6 +140,38 @@ public final class TracingInterceptor implements Interceptor {
               span.end();
             });
     return outcome;
+  }
+
+  /**
+   * Creates a span for the call of an outbox, and adds its trace headers.
+   *
+   * @since 0.11.0
+   */
+  @Override
+  public Message store(String destination, Message message) {
+    SpanBuilder builder = span("create", "create", SpanKind.PRODUCER, destination, message);
+    SpanContext carried = Span.fromContext(extract(message, Context.root())).getSpanContext();
+    if (carried.isValid()) {
+      builder.addLink(carried);
+    }
+    Span span = builder.startSpan();
+    span.end();
+    return carried.isValid() ? message : inject(message, Context.current().with(span));
+  }
+
+  /**
+   * Publishes the message within a span that continues the trace in its headers.
+   *
+   * @since 0.11.0
+   */
+  @Override
+  public CompletableFuture<PublishOutcome> relay(
+      String destination,
+      Message message,
+      Function<Message, CompletableFuture<PublishOutcome>> next) {
+    return extract(message, Context.root())
+        .wrapSupplier(() -> publish(destination, message, next))
+        .get();
   }
 
   private void recordOutcome(Span span, PublishOutcome outcome) {

@@ -1,5 +1,12 @@
 package io.floatvalve.internal;
 
+import io.floatvalve.internal.publish.DeferredPublisher;
+import io.floatvalve.internal.publish.AbstractPublisherBuilder;
+import io.floatvalve.internal.health.Finding;
+import io.floatvalve.internal.metrics.MetricList;
+import io.floatvalve.internal.spi.Address;
+import java.util.concurrent.CopyOnWriteArrayList;
+import io.floatvalve.internal.util.Interceptors;
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.DeadLetters;
@@ -55,6 +62,7 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   private final StartupWait startup = new StartupWait();
   private final Publishers publishers;
   private final Consumers consumers;
+  private final List<Extension> extensions = new CopyOnWriteArrayList<>();
   private final Shutdown shutdown;
   private final StatisticsPolling statistics =
       new StatisticsPolling(this::refreshStatistics, StatisticsPolling.INTERVAL, System::nanoTime);
@@ -84,7 +92,7 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
     this.log = new EventLog(settings.listeners());
     this.publishers = new Publishers(broker, log, startup, settings.timeouts(), heap);
     this.consumers = new Consumers(broker, log, startup, settings.timeouts(), heap);
-    this.shutdown = new Shutdown(broker, publishers, consumers, log, this::closeMonitoring);
+    this.shutdown = new Shutdown(broker, publishers, consumers, extensions, log, this::closeMonitoring);
     this.interceptor = Interceptors.compose(settings.interceptors());
     this.closeTimeout = settings.closeTimeout();
     publishers.setStatisticsReader(statistics);
@@ -156,6 +164,46 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
    */
   public boolean isStream(String queue) {
     return false;
+  }
+
+  /**
+   * Returns a name that is the same for all instances whose queues or topics are the same, such as
+   * the kind of broker and the virtual host. An outbox stores it.
+   */
+  public String scope() {
+    return broker.describe();
+  }
+
+  /** Returns a builder for a destination that only the rows of an outbox name. */
+  public PublisherBuilder<byte[]> publisherTo(Address destination) {
+    return publisher(destination.name());
+  }
+
+  /** Returns the half of a publisher that an outbox runs at each call. */
+  @SuppressWarnings("ReferenceEquality") // each Messaging has one such object
+  public <T> DeferredPublisher<T> defer(PublisherBuilder<T> builder) {
+    if (builder instanceof AbstractPublisherBuilder<T, ?> own && own.owner() == publishers) {
+      return own.defer();
+    }
+    throw new IllegalArgumentException(
+        "the publisher must come from the Messaging with which the outbox was created");
+  }
+
+  /** Lets a part of another module join health, metrics and closing, until it is removed. */
+  public void addExtension(Extension extension) {
+    extensions.add(extension);
+    if (closed) {
+      extensions.remove(extension);
+      throw new MessagingException(broker.describe() + ": this Messaging is closed", null);
+    }
+  }
+
+  public void removeExtension(Extension extension) {
+    extensions.remove(extension);
+  }
+
+  protected final List<Extension> extensions() {
+    return extensions;
   }
 
   protected final Publishers publishers() {
@@ -232,8 +280,12 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   }
 
   private List<String> ownFindingCodes() {
-    return Stream.concat(problems.values().stream(), limitations.values().stream())
-        .map(Health.Finding::code)
+    return Stream.concat(
+            Stream.concat(problems.values().stream(), limitations.values().stream())
+                .map(Health.Finding::code),
+            extensions.stream()
+                .flatMap(each -> each.explain().findings().stream())
+                .map(Finding::code))
         .toList();
   }
 
@@ -307,6 +359,7 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   private List<Explanation> explanations() {
     List<Explanation> all = new ArrayList<>(publishers.explain());
     all.addAll(consumers.explain());
+    extensions.forEach(each -> all.add(each.explain()));
     return all;
   }
 
@@ -315,6 +368,7 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
     statistics.recordUse();
     List<Explanation> all = new ArrayList<>(publishers.explain());
     all.addAll(consumers.explainWithStacks());
+    extensions.forEach(each -> all.add(each.explain()));
     return Explanation.text(broker.describe(), ownFindings(), all);
   }
 
@@ -328,6 +382,9 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   @Override
   public final List<Metric> previewMetrics() {
     List<Metric> all = new ArrayList<>(metrics.read());
+    MetricList ofExtensions = new MetricList();
+    extensions.forEach(each -> each.addMetrics(ofExtensions));
+    all.addAll(ofExtensions.toList());
     if (!closed) {
       // An explanation also reads the policies of queues from the management API.
       List<Explanation> parts = statistics.isSuspended() ? List.of() : explanations();

@@ -1,5 +1,6 @@
 package io.floatvalve.internal;
 
+import java.util.List;
 import io.floatvalve.internal.base.Daemons;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.health.TextFormat;
@@ -16,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Closes a {@code Messaging}: waits for running handlers and the callbacks of replies, then closes
- * publishers, consumers and connections, in this order. So a handler can publish until it returns.
+ * outboxes, publishers, consumers and connections, in this order. So a handler can publish until it returns.
  */
 final class Shutdown {
   private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
@@ -27,6 +28,7 @@ final class Shutdown {
   private final Broker broker;
   private final Publishers publishers;
   private final Consumers consumers;
+  private final List<Extension> extensions;
   private final EventLog log;
   private final Runnable closeMonitoring;
   private final AtomicBoolean closing = new AtomicBoolean();
@@ -39,11 +41,13 @@ final class Shutdown {
       Broker broker,
       Publishers publishers,
       Consumers consumers,
+      List<Extension> extensions,
       EventLog log,
       Runnable closeMonitoring) {
     this.broker = broker;
     this.publishers = publishers;
     this.consumers = consumers;
+    this.extensions = extensions;
     this.log = log;
     this.closeMonitoring = closeMonitoring;
   }
@@ -79,6 +83,10 @@ final class Shutdown {
         consumers.giveUpHandlers();
       }
       publishers.requesters().forEach(each -> each.drain(deadline));
+      boolean relayed = true;
+      for (Extension each : extensions) {
+        relayed &= each.closeWithin(timeUntil(deadline));
+      }
       boolean published =
           publishers.closeWithin(
               timeUntil(deadline), () -> consumers.closeWithin(timeUntil(deadline)));
@@ -86,7 +94,7 @@ final class Shutdown {
       boolean replied = closeRequesters(deadline);
       closeMonitoring.run();
       log.close(deadline);
-      complete = handled && published && replied && !cutShort;
+      complete = handled && relayed && published && replied && !cutShort;
     } finally {
       waitForCallbacksAgain.run();
       waitForHandlersAgain.run();

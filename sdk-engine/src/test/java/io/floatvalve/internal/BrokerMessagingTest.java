@@ -1,5 +1,6 @@
 package io.floatvalve.internal;
 
+import io.floatvalve.internal.util.Interceptors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 

@@ -19,7 +19,7 @@ final class TopicPublisherBuilder<T> extends AbstractPublisherBuilder<T, PulsarP
   private static final int MAX_MESSAGE_BYTES = 1 << 30;
 
   private final Codec<T> codec;
-  private Consumer<ProducerBuilder<?>> settings = producer -> {};
+  private Consumer<ProducerBuilder<?>> settings = ProducerSettings.UNCHANGED;
 
   TopicPublisherBuilder(
       Publishers side, Address topic, Codec<T> codec, @Nullable Interceptor interceptor) {

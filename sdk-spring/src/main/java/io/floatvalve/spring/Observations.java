@@ -1,5 +1,6 @@
 package io.floatvalve.spring;
 
+import io.floatvalve.OutboxInterceptor;
 import static org.springframework.beans.factory.BeanFactoryUtils.beanNamesForTypeIncludingAncestors;
 
 import io.floatvalve.Delivery;
@@ -104,7 +105,7 @@ final class Observations implements SmartInitializingSingleton {
     }
   }
 
-  private final class Deferred implements Interceptor {
+  private final class Deferred implements OutboxInterceptor {
     private final @Nullable Endpoint endpoint;
     private volatile Interceptor target = NONE;
 
@@ -131,6 +132,21 @@ final class Observations implements SmartInitializingSingleton {
         Message message,
         Function<Message, CompletableFuture<PublishOutcome>> next) {
       return target().publish(destination, message, next);
+    }
+
+    @Override
+    public Message store(String destination, Message message) {
+      return target() instanceof OutboxInterceptor it ? it.store(destination, message) : message;
+    }
+
+    @Override
+    public CompletableFuture<PublishOutcome> relay(
+        String destination,
+        Message message,
+        Function<Message, CompletableFuture<PublishOutcome>> next) {
+      return target() instanceof OutboxInterceptor it
+          ? it.relay(destination, message, next)
+          : next.apply(message);
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.floatvalve.test;
 
-import io.floatvalve.Interceptor;
+import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Confirmed;
@@ -10,11 +10,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Replaces the outcome of each published message with the outcome that a test has chosen. */
-final class ChosenOutcomes implements Interceptor {
+final class ChosenOutcomes implements OutboxInterceptor {
   private volatile Function<Message, PublishOutcome> chosenOutcome = message -> new Confirmed();
 
   void choose(Function<Message, PublishOutcome> chosenOutcome) {
     this.chosenOutcome = Objects.requireNonNull(chosenOutcome, "outcome");
+  }
+
+  /** An outcome belongs to the relay's publish. */
+  @Override
+  public Message store(String destination, Message message) {
+    return message;
   }
 
   @Override

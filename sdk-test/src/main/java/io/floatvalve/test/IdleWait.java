@@ -1,5 +1,7 @@
 package io.floatvalve.test;
 
+import io.floatvalve.internal.Extension;
+import java.util.List;
 import io.floatvalve.internal.consume.ConsumerTestControl;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.publish.Publishers;
@@ -23,14 +25,16 @@ final class IdleWait {
   private final MemoryBroker broker;
   private final Consumers consumers;
   private final Publishers publishers;
+  private final List<Extension> extensions;
   private long attempts = -1;
   private int roundsWithoutAttempt;
   private long givenUp;
 
-  IdleWait(MemoryBroker broker, Consumers consumers, Publishers publishers) {
+  IdleWait(MemoryBroker broker, Consumers consumers, Publishers publishers, List<Extension> extensions) {
     this.broker = broker;
     this.consumers = consumers;
     this.publishers = publishers;
+    this.extensions = extensions;
   }
 
   /**
@@ -76,6 +80,7 @@ final class IdleWait {
   private boolean holdsForAll(Predicate<ConsumerTestControl> condition, boolean alsoOutageRetries) {
     long delivered = broker.skipDelays(alsoOutageRetries);
     return consumers.testControls().stream().allMatch(condition)
+        && extensions.stream().allMatch(Extension::isIdle)
         && publishers.drain(Duration.ZERO) == 0
         && broker.skipDelays(alsoOutageRetries) == delivered;
   }

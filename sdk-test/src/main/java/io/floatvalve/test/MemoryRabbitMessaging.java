@@ -38,6 +38,11 @@ final class MemoryRabbitMessaging extends MemoryMessaging implements InMemoryRab
     return publisher(queue(queue), false, codec);
   }
 
+  @Override
+  public PublisherBuilder<byte[]> publisherTo(Address destination) {
+    return publisher(destination, false, Codec.bytes());
+  }
+
   private <T> PublisherBuilder<T> publisher(Address address, boolean broadcast, Codec<T> codec) {
     return new AbstractPublisherBuilder<T, PublisherBuilder<T>>(
         publishers(), address, codec, outcomes) {

@@ -195,6 +195,12 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
     return new CodecPublisher<>(address.name(), publishers.open(settings()), encoder(), bound);
   }
 
+  /** Like {@link #open}, for an outbox. */
+  public final DeferredPublisher<T> defer() {
+    publishers.applyOverrides(name, this);
+    return new DeferredPublisher<>(publishers, settings(), encoder(), interceptor);
+  }
+
   private ValueEncoder<T> encoder() {
     return new ValueEncoder<>("publisher '" + name + "'", codec, keyOf, idOf);
   }

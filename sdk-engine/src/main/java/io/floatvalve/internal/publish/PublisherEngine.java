@@ -1,5 +1,6 @@
 package io.floatvalve.internal.publish;
 
+import java.util.Optional;
 import io.floatvalve.Event;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
@@ -405,6 +406,13 @@ public final class PublisherEngine implements AutoCloseable {
       context.latency().recordUnconfirmed(System.nanoTime() - pending.intendedNanos(), false);
     }
     return notSent == null;
+  }
+
+  /** Returns why the current channel cannot send a message. Null if it can, or there is none. */
+  @Nullable String refusal(Message message) {
+    return lock.read(() -> Optional.ofNullable(context.channels().current()))
+        .map(channel -> channel.link().refusal(message))
+        .orElse(null);
   }
 
   /** See {@link PublisherLock#read}. */

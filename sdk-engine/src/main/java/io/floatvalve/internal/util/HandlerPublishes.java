@@ -213,6 +213,23 @@ public final class HandlerPublishes {
     return last.steps.add(step);
   }
 
+  /**
+   * Waits, on the thread of the handler, until all messages so far have their outcomes.
+   *
+   * @throws MessagingException if one of them is not confirmed
+   */
+  public void awaitConfirms() {
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    if (runLater(ended::complete)) {
+      sendWithoutDelay();
+      var unused = withoutTimeout(ended::join); // each publisher has a timeout of its own
+    }
+    Failure first = failure();
+    if (first != null) {
+      throw first.exception();
+    }
+  }
+
   /** An interceptor can return a future that fails. */
   private static MessagingException exceptionOf(
       @Nullable PublishOutcome outcome, @Nullable Throwable error) {

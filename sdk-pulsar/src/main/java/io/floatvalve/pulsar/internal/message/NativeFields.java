@@ -1,5 +1,6 @@
 package io.floatvalve.pulsar.internal.message;
 
+import java.util.Map;
 import io.floatvalve.internal.spi.MessageAttachment;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +25,7 @@ public final class NativeFields {
   private final @Nullable String key;
   private final byte @Nullable [] binaryKey;
   private final byte @Nullable [] orderingKey;
-  private final boolean deadLetter;
+  private final boolean keepsSchema; // also in a publisher with another type of schema
   private final CompletableFuture<@Nullable SchemaInfo> schema;
 
   public NativeFields(Message<byte[]> message) {
@@ -32,8 +33,23 @@ public final class NativeFields {
     key = message.hasKey() ? message.getKey() : null;
     binaryKey = key != null && message.hasBase64EncodedKey() ? binaryKey(message) : null;
     orderingKey = message.hasOrderingKey() ? message.getOrderingKey() : null;
-    deadLetter = FailureProperties.isDeadLetter(message);
+    keepsSchema = FailureProperties.isDeadLetter(message);
     schema = EncodedSchema.writerOf(message);
+  }
+
+  /** Creates the fields of a message from an outbox. */
+  NativeFields(
+      @Nullable String visibleKey,
+      @Nullable String key,
+      byte @Nullable [] binaryKey,
+      byte @Nullable [] orderingKey,
+      @Nullable SchemaInfo schema) {
+    this.visibleKey = visibleKey;
+    this.key = key;
+    this.binaryKey = binaryKey;
+    this.orderingKey = orderingKey;
+    this.keepsSchema = true;
+    this.schema = CompletableFuture.completedFuture(schema);
   }
 
   private static byte @Nullable [] binaryKey(Message<byte[]> message) {
@@ -77,6 +93,18 @@ public final class NativeFields {
     }
   }
 
+  void copyKeysTo(Map<String, Object> fields) {
+    if (key != null) {
+      fields.put(StoredFields.KEY, key);
+    }
+    if (binaryKey != null) {
+      fields.put(StoredFields.BINARY_KEY, binaryKey);
+    }
+    if (orderingKey != null) {
+      fields.put(StoredFields.ORDERING_KEY, orderingKey);
+    }
+  }
+
   /**
    * Waits until the broker has sent the schema, because a publisher cannot wait for it. Pulsar's
    * client caches each version.
@@ -93,7 +121,7 @@ public final class NativeFields {
 
   /** Returns whether a publisher with this type of schema could change the message's meaning. */
   boolean lacksSchemaFor(SchemaType publisher) {
-    return !isSchemaKnown() && (deadLetter || publisher != SchemaType.BYTES);
+    return !isSchemaKnown() && (keepsSchema || publisher != SchemaType.BYTES);
   }
 
   /**
@@ -102,7 +130,7 @@ public final class NativeFields {
    */
   @Nullable SchemaInfo schemaFor(SchemaType publisher) {
     SchemaInfo info = isSchemaKnown() ? schema.join() : null;
-    return info != null && (deadLetter || info.getType() == publisher) ? info : null;
+    return info != null && (keepsSchema || info.getType() == publisher) ? info : null;
   }
 
   private boolean isSchemaKnown() {

@@ -1,0 +1,137 @@
+package io.floatvalve.jdbc.internal;
+
+import static io.floatvalve.internal.health.TextFormat.count;
+import static io.floatvalve.internal.health.TextFormat.time;
+
+import io.floatvalve.internal.event.Printable;
+import io.floatvalve.internal.health.Explanation;
+import io.floatvalve.internal.health.Fact;
+import io.floatvalve.internal.health.Finding;
+import io.floatvalve.internal.health.FlowState;
+import io.floatvalve.jdbc.internal.relay.FailureAdvice;
+import io.floatvalve.jdbc.internal.table.Backlog;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns a reading of the table into findings. They are the same in each instance.
+ *
+ * @param databaseFailure why the database cannot be used, or null. The routes are then out of date
+ * @param leading how many routes this instance relays
+ */
+record OutboxStatus(List<RouteStatus> routes, @Nullable String databaseFailure, long leading) {
+  /** Longer than a takeover, and than the wait for a plain publisher. */
+  private static final Duration LATE = Duration.ofSeconds(30);
+
+  Explanation explain() {
+    if (databaseFailure != null) {
+      Finding finding =
+          new Finding(
+              "outbox-database",
+              "The outbox cannot use its database, so it publishes nothing.",
+              List.of(databaseFailure),
+              "Check the database and its connection pool. The outbox keeps trying, and loses nothing.");
+      return new Explanation("outbox", FlowState.DISCONNECTED, List.of(finding), List::of);
+    }
+    List<Finding> findings = new ArrayList<>();
+    for (RouteStatus each : routes) {
+      Backlog backlog = each.backlog();
+      boolean late = backlog.oldest().compareTo(LATE) >= 0;
+      if (!each.ofThisBroker()) {
+        if (late && !each.leased()) {
+          findings.add(notRelayed(backlog));
+        }
+      } else if (!backlog.failed().isEmpty()) {
+        findings.add(failing(backlog));
+      } else if (late) {
+        findings.add(behind(each));
+      }
+    }
+    return new Explanation("outbox", state(), findings, this::facts);
+  }
+
+  private List<RouteStatus> ofThisBroker() {
+    return routes.stream().filter(RouteStatus::ofThisBroker).toList();
+  }
+
+  private FlowState state() {
+    if (ofThisBroker().isEmpty()) {
+      return FlowState.IDLE;
+    }
+    boolean stalled =
+        ofThisBroker().stream()
+            .allMatch(
+                each ->
+                    each.unmoved()
+                        && each.backlog().failed().isEmpty()
+                        && each.backlog().oldest().compareTo(LATE) >= 0);
+    return stalled ? FlowState.STALLED : FlowState.FLOWING;
+  }
+
+  private static Finding failing(Backlog backlog) {
+    List<String> evidence = new ArrayList<>();
+    for (Backlog.Failed each : backlog.failed()) {
+      evidence.add(
+          "%s with the error %s, such as the message with the ID '%s'"
+              .formatted(
+                  count(each.rows(), "row"),
+                  Printable.shortText(each.reason()),
+                  Printable.shortText(each.exampleId())));
+    }
+    evidence.add(waiting(backlog));
+    return new Finding(
+        "outbox-failing",
+        "Messages for %s cannot be published, and later ones with the same keys wait."
+            .formatted(destination(backlog)),
+        evidence,
+        backlog.failed().stream()
+            .map(each -> FailureAdvice.of(each.reason()))
+            .distinct()
+            .collect(Collectors.joining(" ", "", " The outbox keeps trying.")));
+  }
+
+  private static Finding behind(RouteStatus route) {
+    return new Finding(
+        "outbox-behind",
+        "Messages for %s wait in the outbox.".formatted(destination(route.backlog())),
+        List.of(
+            waiting(route.backlog()),
+            route.leased() ? "an instance relays them" : "no instance can publish there"),
+        route.leased()
+            ? "Look at the publisher's findings in that instance. One key moves one message for each round trip, so use more keys if it has none."
+            : "Check the connection to the broker, and that the destination exists.");
+  }
+
+  private static Finding notRelayed(Backlog backlog) {
+    return new Finding(
+        "outbox-not-relayed",
+        "Messages for %s on another broker, %s, wait without a relay."
+            .formatted(destination(backlog), Printable.text(backlog.route().broker())),
+        List.of(waiting(backlog)),
+        "Run an instance for that broker, or delete these rows.");
+  }
+
+  private List<Fact> facts() {
+    List<Fact> facts = new ArrayList<>();
+    facts.add(new Fact("relays", count(leading, "destination")));
+    for (RouteStatus each : ofThisBroker()) {
+      facts.add(new Fact("waiting", destination(each.backlog()) + ": " + waiting(each.backlog())));
+    }
+    return facts;
+  }
+
+  private static String destination(Backlog backlog) {
+    return Printable.text(backlog.route().destination());
+  }
+
+  private static String waiting(Backlog backlog) {
+    return (backlog.rows() >= Backlog.MAX_COUNT ? "at least " : "")
+        + count(backlog.rows(), "row")
+        + " in all, the oldest from "
+        + time(backlog.oldest())
+        + " ago";
+  }
+}

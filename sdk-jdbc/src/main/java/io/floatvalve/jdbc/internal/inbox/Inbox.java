@@ -1,0 +1,207 @@
+package io.floatvalve.jdbc.internal.inbox;
+
+import io.floatvalve.BatchHandler;
+import io.floatvalve.Delivery;
+import io.floatvalve.MessagingException;
+import io.floatvalve.internal.consume.failure.FailureDecision;
+import io.floatvalve.internal.consume.handle.HandledDelivery;
+import io.floatvalve.internal.consume.state.InboundDelivery;
+import io.floatvalve.internal.event.Printable;
+import io.floatvalve.internal.util.HandlerPublishes;
+import io.floatvalve.jdbc.BatchInboxHandler;
+import io.floatvalve.jdbc.internal.table.InboxTable;
+import io.floatvalve.jdbc.internal.table.InboxTable.Entry;
+import io.floatvalve.jdbc.internal.transaction.Transactions;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Calls a handler in a transaction that also inserts a row for each message. A single message is a
+ * batch of one.
+ *
+ * <p>Duplicates are rare, so the transaction begins by inserting all rows. If one exists, it rolls
+ * back, and another transaction handles the messages that have no row.
+ *
+ * <p>If anything is wrong with one of several messages, this handler throws, and the consumer calls
+ * it for each message alone. The consumer knows which later messages must then wait. Thread-safe.
+ */
+public final class Inbox<T> implements BatchHandler<T> {
+  /** Rolls the transaction back, although nothing has failed. */
+  private static final class Rollback extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    Rollback() {
+      super("the inbox has rolled the transaction back", null, true, false);
+    }
+  }
+
+  /** The ID of a message cannot be used, however often it is tried. */
+  private static final class UnusableId extends MessagingException {
+    private static final long serialVersionUID = 1;
+
+    UnusableId(String message, @Nullable Throwable cause) {
+      super(message, cause);
+    }
+  }
+
+  private record Candidate<T>(Entry entry, String messageId, Delivery<T> delivery) {}
+
+  private final InboxTable table;
+  private final Transactions transactions;
+  private final Duplicates duplicates;
+  private final Function<Delivery<T>, @Nullable String> idOf;
+  private final BatchInboxHandler<T> handler;
+
+  public Inbox(
+      InboxTable table,
+      Transactions transactions,
+      Duplicates duplicates,
+      Function<Delivery<T>, @Nullable String> idOf,
+      BatchInboxHandler<T> handler) {
+    this.table = table;
+    this.transactions = transactions;
+    this.duplicates = duplicates;
+    this.idOf = Objects.requireNonNull(idOf, "id");
+    this.handler = Objects.requireNonNull(handler, "handler");
+  }
+
+  @Override
+  public void handle(List<Delivery<T>> deliveries) throws Exception {
+    if (transactions.current() != null) {
+      throw new IllegalStateException(
+          "the inbox must begin its own transaction, so that it can acknowledge after the commit,"
+              + " but this thread already has one");
+    }
+    InboundDelivery first = inbound(deliveries.get(0));
+    try {
+      Map<UUID, Candidate<T>> fresh = distinct(deliveries);
+      while (!fresh.isEmpty() && !tryHandle(List.copyOf(fresh.values()), deliveries.size() == 1)) {
+        removeKnown(fresh);
+      }
+      duplicates.add(first.settings().name(), deliveries.size() - fresh.size());
+    } catch (UnusableId e) {
+      if (deliveries.size() > 1) {
+        throw e;
+      }
+      boolean unused = first.decide(FailureDecision.unreadable(e));
+    }
+  }
+
+  private static InboundDelivery inbound(Delivery<?> delivery) {
+    if (delivery instanceof HandledDelivery own) {
+      return own.inbound();
+    }
+    throw new IllegalArgumentException("the inbox needs the Delivery that a consumer has passed");
+  }
+
+  private Map<UUID, Candidate<T>> distinct(List<Delivery<T>> deliveries) {
+    Map<UUID, Candidate<T>> all = new LinkedHashMap<>();
+    for (Delivery<T> delivery : deliveries) {
+      String id = messageId(delivery);
+      String subscription = Objects.toString(inbound(delivery).settings().group(), "");
+      Entry entry = Entry.of(source(delivery), subscription, id, delivery.message().payload());
+      Candidate<T> earlier = all.putIfAbsent(entry.id(), new Candidate<>(entry, id, delivery));
+      if (earlier != null) {
+        requireContent(earlier, entry.content());
+      }
+    }
+    return all;
+  }
+
+  /** A topic is the same under its short and its full name. */
+  private static String source(Delivery<?> delivery) {
+    return withoutPrefix("public/default/", withoutPrefix("persistent://", delivery.source()));
+  }
+
+  private static String withoutPrefix(String prefix, String name) {
+    return name.startsWith(prefix) ? name.substring(prefix.length()) : name;
+  }
+
+  private String messageId(Delivery<T> delivery) {
+    String id;
+    try {
+      id = idOf.apply(delivery);
+    } catch (RuntimeException e) {
+      throw new UnusableId("the function that returns the ID for the inbox has thrown", e);
+    }
+    if (id == null || id.isBlank()) {
+      throw new UnusableId(
+          "the inbox needs an ID, and this message has none. Give each event its own ID, with an"
+              + " outbox or identifiedBy(...), or tell the inbox where to find it",
+          null);
+    }
+    return id;
+  }
+
+  private static void requireContent(Candidate<?> candidate, long content) {
+    if (candidate.entry.content() != content) {
+      throw new UnusableId(
+          "the inbox has seen the ID '"
+              + Printable.shortText(candidate.messageId)
+              + "' with another payload. Give each event its own ID, instead of that of its order"
+              + " or customer",
+          null);
+    }
+  }
+
+  private void removeKnown(Map<UUID, Candidate<T>> fresh) throws SQLException {
+    List<Entry> entries = fresh.values().stream().map(Candidate::entry).toList();
+    Map<UUID, Long> known = new HashMap<>();
+    transactions.<RuntimeException>run(
+        connection -> known.putAll(table.contents(connection, entries)));
+    known.forEach(
+        (id, content) -> requireContent(Objects.requireNonNull(fresh.remove(id)), content));
+  }
+
+  /** Returns false, without calling the handler, if one of the messages has a row. */
+  private boolean tryHandle(List<Candidate<T>> batch, boolean alone) throws Exception {
+    List<InboxDelivery<T>> owned =
+        batch.stream().map(each -> new InboxDelivery<>(each.delivery)).toList();
+    try {
+      transactions.run(connection -> work(connection, batch, owned));
+    } catch (Rollback e) {
+      boolean requested = owned.stream().anyMatch(InboxDelivery::rollsBack);
+      owned.forEach(each -> each.end(alone));
+      if (requested && !alone) {
+        throw e;
+      }
+      return requested;
+    } catch (Throwable e) { // the code of the application can throw anything
+      owned.forEach(each -> each.end(each.rollsBack()));
+      throw e;
+    }
+    owned.forEach(each -> each.end(true));
+    return true;
+  }
+
+  private void work(Connection connection, List<Candidate<T>> batch, List<InboxDelivery<T>> owned)
+      throws Exception {
+    long attempt = ThreadLocalRandom.current().nextLong();
+    if (!table.insert(connection, batch.stream().map(Candidate::entry).toList(), attempt)) {
+      throw new Rollback();
+    }
+    handler.handle(List.<Delivery<T>>copyOf(owned), connection);
+    if (owned.stream().anyMatch(InboxDelivery::rollsBack)) {
+      throw new Rollback();
+    }
+    HandlerPublishes publishes = HandlerPublishes.ofThisThread();
+    if (publishes != null) {
+      publishes.awaitConfirms(); // after the commit, a retry would not publish them again
+    }
+    // If the handler has caught an SQLException, commit() may roll back without saying so.
+    if (!table.contains(connection, batch.get(0).entry, attempt)) {
+      throw new SQLTransactionRollbackException(
+          "the database has rolled the transaction back while the handler ran");
+    }
+  }
+}
