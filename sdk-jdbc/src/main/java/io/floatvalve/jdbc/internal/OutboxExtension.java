@@ -95,7 +95,7 @@ final class OutboxExtension implements Extension {
       return closed.copy().completeOnTimeout(false, nanos, TimeUnit.NANOSECONDS).join();
     }
     long start = System.nanoTime();
-    boolean reachable = monitor.status().databaseFailure() == null;
+    boolean reachable = monitor.status().databaseFailure() == null || answersWithin(nanos / 10);
     monitor.stop();
     long sending = nanos - nanos / 10;
     boolean sent =
@@ -112,6 +112,10 @@ final class OutboxExtension implements Extension {
     }
     closed.complete(sent);
     return sent;
+  }
+
+  private boolean answersWithin(long nanos) {
+    return inBackground(() -> table.lastId() >= 0, nanos).exceptionally(error -> false).join();
   }
 
   @Override

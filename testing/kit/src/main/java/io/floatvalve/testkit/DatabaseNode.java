@@ -1,5 +1,6 @@
 package io.floatvalve.testkit;
 
+import java.util.Locale;
 import static io.floatvalve.testkit.Eventually.eventually;
 
 import java.io.IOException;
@@ -59,14 +60,15 @@ public final class DatabaseNode implements AutoCloseable {
     return port;
   }
 
+  /** Returns the JDBC URL of a database on this server. The user {@code root} has no password. */
+  public String url(String database) {
+    return "jdbc:" + product.name().toLowerCase(Locale.ROOT) + "://127.0.0.1:" + port + "/" + database;
+  }
+
   /** Connects as the administrator. */
   public Connection connect() throws SQLException {
-    String url =
-        switch (product) {
-          case POSTGRESQL -> "jdbc:postgresql://127.0.0.1:" + port + "/postgres";
-          case MARIADB -> "jdbc:mariadb://127.0.0.1:" + port + "/mysql";
-        };
-    return DriverManager.getConnection(url, "root", "");
+    String database = product == DatabaseProduct.POSTGRESQL ? "postgres" : "mysql";
+    return DriverManager.getConnection(url(database), "root", "");
   }
 
   /** Stops the server as its service would: it ends the sessions, and keeps the data. */
@@ -119,7 +121,8 @@ public final class DatabaseNode implements AutoCloseable {
 
   private Process launch(List<String> command) throws IOException {
     List<String> line = new ArrayList<>();
-    if (IS_ROOT) {
+    // Only MySQL accepts root, and its program is in the home folder.
+    if (IS_ROOT && product != DatabaseProduct.MYSQL) {
       line.addAll(List.of("setpriv", "--reuid=" + USER, "--regid=nogroup", "--clear-groups"));
     }
     line.addAll(command);

@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The commands that run a database server from Debian's package, without its service. */
+/** The commands that run a database server from Debian or conda-forge, without its service. */
 public enum DatabaseProduct {
   /** Its administrator is {@code root}, and 50 of its connections are reserved for that user. */
   POSTGRESQL {
@@ -50,6 +50,33 @@ public enum DatabaseProduct {
           "--port=" + port,
           "--bind-address=127.0.0.1",
           "--socket=" + data.resolve("socket"),
+          "--innodb-flush-log-at-trx-commit=0");
+    }
+  },
+
+  /** Its administrator is {@code root}. {@code testing/bin/install-mysql} installs it. */
+  MYSQL {
+    private static final String SERVER =
+        System.getProperty("user.home") + "/.cache/floatvalve/mysql/bin/mysqld";
+
+    @Override
+    List<String> createCommand(Path data) {
+      return List.of(SERVER, "--no-defaults", "--initialize-insecure", "--datadir=" + data);
+    }
+
+    @Override
+    List<String> startCommand(Path data, int port) {
+      return List.of(
+          SERVER,
+          "--no-defaults",
+          "--user=" + System.getProperty("user.name"),
+          "--datadir=" + data,
+          "--port=" + port,
+          "--bind-address=127.0.0.1",
+          "--socket=" + data.resolve("socket"),
+          "--mysqlx=off",
+          "--performance-schema=off",
+          "--skip-log-bin",
           "--innodb-flush-log-at-trx-commit=0");
     }
   };
