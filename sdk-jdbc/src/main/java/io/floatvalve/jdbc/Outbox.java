@@ -6,7 +6,6 @@ import io.floatvalve.MessageHandler;
 import io.floatvalve.Messaging;
 import io.floatvalve.MessagingException;
 import io.floatvalve.PublisherBuilder;
-import io.floatvalve.jdbc.internal.OutboxBuilder;
 import io.floatvalve.jdbc.internal.table.Schema;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -8,7 +8,6 @@ import io.floatvalve.internal.consume.handle.HandledDelivery;
 import io.floatvalve.internal.consume.state.InboundDelivery;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.util.HandlerPublishes;
-import io.floatvalve.jdbc.BatchInboxHandler;
 import io.floatvalve.jdbc.internal.table.InboxTable;
 import io.floatvalve.jdbc.internal.table.InboxTable.Entry;
 import io.floatvalve.jdbc.internal.transaction.Transactions;
@@ -36,6 +35,10 @@ import org.jspecify.annotations.Nullable;
  * it for each message alone. The consumer knows which later messages must then wait. Thread-safe.
  */
 public final class Inbox<T> implements BatchHandler<T> {
+  public interface Handler<T> {
+    void handle(List<Delivery<T>> deliveries, Connection connection) throws Exception;
+  }
+
   /** Rolls the transaction back, although nothing has failed. */
   private static final class Rollback extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -60,19 +63,19 @@ public final class Inbox<T> implements BatchHandler<T> {
   private final Transactions transactions;
   private final Duplicates duplicates;
   private final Function<Delivery<T>, @Nullable String> idOf;
-  private final BatchInboxHandler<T> handler;
+  private final Handler<T> handler;
 
   public Inbox(
       InboxTable table,
       Transactions transactions,
       Duplicates duplicates,
       Function<Delivery<T>, @Nullable String> idOf,
-      BatchInboxHandler<T> handler) {
+      Handler<T> handler) {
     this.table = table;
     this.transactions = transactions;
     this.duplicates = duplicates;
     this.idOf = Objects.requireNonNull(idOf, "id");
-    this.handler = Objects.requireNonNull(handler, "handler");
+    this.handler = handler;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.floatvalve.jdbc.internal.transaction;
 
-import io.floatvalve.jdbc.Outbox;
 import io.floatvalve.jdbc.internal.table.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -55,7 +54,7 @@ public final class JdbcTransactions implements Transactions {
   }
 
   @Override
-  public <E extends Exception> void run(Outbox.Work<E> work) throws SQLException, E {
+  public <E extends Exception> void run(Work<E> work) throws SQLException, E {
     Transaction outer = current.get();
     if (outer == null) {
       runNew(work).afterCommit.forEach(Runnable::run);
@@ -69,7 +68,7 @@ public final class JdbcTransactions implements Transactions {
     }
   }
 
-  private <E extends Exception> Transaction runNew(Outbox.Work<E> work) throws SQLException, E {
+  private <E extends Exception> Transaction runNew(Work<E> work) throws SQLException, E {
     try (Connection connection = dataSource.getConnection()) {
       boolean autoCommit = connection.getAutoCommit();
       connection.setAutoCommit(false);

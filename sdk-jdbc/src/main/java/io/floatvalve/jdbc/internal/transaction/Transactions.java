@@ -1,11 +1,10 @@
 package io.floatvalve.jdbc.internal.transaction;
 
-import io.floatvalve.jdbc.Outbox;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
-/** Manages the transactions on the outbox's {@code DataSource}, by itself or through a framework. */
+/** Manages the transactions on the outbox's {@code DataSource}. */
 public interface Transactions {
   /** A transaction that can still commit. */
   interface Open {
@@ -15,6 +14,10 @@ public interface Transactions {
     void afterCommit(Runnable task);
   }
 
+  interface Work<E extends Exception> {
+    void run(Connection connection) throws SQLException, E;
+  }
+
   /** Returns the transaction of this thread, or null if it has none. */
   @Nullable Open current();
 
@@ -22,5 +25,5 @@ public interface Transactions {
   RuntimeException missing(String publisher);
 
   /** Runs work in the current transaction, or else in a new one. Any exception rolls back. */
-  <E extends Exception> void run(Outbox.Work<E> work) throws SQLException, E;
+  <E extends Exception> void run(Work<E> work) throws SQLException, E;
 }

@@ -1,11 +1,10 @@
-package io.floatvalve.jdbc.internal;
+package io.floatvalve.jdbc;
 
 import io.floatvalve.Message;
 import io.floatvalve.MessagingException;
 import io.floatvalve.internal.outbox.StandaloneMessage;
 import io.floatvalve.internal.publish.DeferredPublisher;
 import io.floatvalve.internal.publish.ValueEncoder;
-import io.floatvalve.jdbc.OutboxPublisher;
 import io.floatvalve.jdbc.internal.relay.RouteWorker;
 import io.floatvalve.jdbc.internal.table.RowWriter;
 import io.floatvalve.jdbc.internal.table.Sql;

@@ -1,4 +1,4 @@
-package io.floatvalve.jdbc.internal;
+package io.floatvalve.jdbc.internal.monitor;
 
 import static io.floatvalve.internal.health.TextFormat.count;
 import static io.floatvalve.internal.health.TextFormat.time;

@@ -1,4 +1,4 @@
-package io.floatvalve.jdbc.internal;
+package io.floatvalve.jdbc.internal.monitor;
 
 import io.floatvalve.jdbc.internal.table.Backlog;
 

@@ -1,4 +1,4 @@
-package io.floatvalve.jdbc.internal;
+package io.floatvalve.jdbc.internal.monitor;
 
 import io.floatvalve.internal.BrokerMessaging;
 import io.floatvalve.internal.spi.Address;
@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  * The slow background work of an outbox. It reads the backlog for health and metrics, tells the
  * relay about routes that no publisher serves, and deletes what has expired. Thread-safe.
  */
-final class Monitor implements Runnable {
+public final class Monitor implements Runnable {
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
   private static final long TICK_NANOS = SECOND / 2;
   private static final long READ_INTERVAL_NANOS = 5 * SECOND;
@@ -44,7 +44,7 @@ final class Monitor implements Runnable {
   private long nextReadNanos = System.nanoTime();
   private long nextExpiryNanos = System.nanoTime() + SECOND;
 
-  Monitor(
+  public Monitor(
       BrokerMessaging messaging,
       Database database,
       InboxTable inbox,

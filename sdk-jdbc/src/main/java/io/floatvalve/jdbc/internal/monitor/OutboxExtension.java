@@ -1,4 +1,4 @@
-package io.floatvalve.jdbc.internal;
+package io.floatvalve.jdbc.internal.monitor;
 
 import io.floatvalve.MessagingException;
 import io.floatvalve.internal.Extension;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * on threads of the outbox, because a pool or a driver can block for longer than a caller may wait.
  * Thread-safe.
  */
-final class OutboxExtension implements Extension {
+public final class OutboxExtension implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger("io.floatvalve.jdbc");
   private static final long TEST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -42,7 +42,7 @@ final class OutboxExtension implements Extension {
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
-  OutboxExtension(
+  public OutboxExtension(
       OutboxTable table,
       InboxTable inbox,
       Relay relay,
@@ -57,7 +57,7 @@ final class OutboxExtension implements Extension {
     this.threads = threads;
   }
 
-  void start() {
+  public void start() {
     relay.start();
     threads.execute(monitor);
   }

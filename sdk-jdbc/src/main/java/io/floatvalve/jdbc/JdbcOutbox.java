@@ -1,5 +1,8 @@
-package io.floatvalve.jdbc.internal;
+package io.floatvalve.jdbc;
 
+import io.floatvalve.jdbc.internal.transaction.JdbcTransactions;
+import io.floatvalve.jdbc.internal.monitor.OutboxExtension;
+import io.floatvalve.jdbc.internal.monitor.Monitor;
 import io.floatvalve.BatchHandler;
 import io.floatvalve.Delivery;
 import io.floatvalve.MessageHandler;
@@ -10,10 +13,6 @@ import io.floatvalve.internal.BrokerMessaging;
 import io.floatvalve.internal.base.Daemons;
 import io.floatvalve.internal.consume.failure.ExceptionRules;
 import io.floatvalve.internal.publish.DeferredPublisher;
-import io.floatvalve.jdbc.BatchInboxHandler;
-import io.floatvalve.jdbc.InboxHandler;
-import io.floatvalve.jdbc.Outbox;
-import io.floatvalve.jdbc.OutboxPublisher;
 import io.floatvalve.jdbc.internal.inbox.Duplicates;
 import io.floatvalve.jdbc.internal.inbox.Inbox;
 import io.floatvalve.jdbc.internal.relay.Relay;
@@ -42,7 +41,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the parts of an outbox, and is the way in to them. Thread-safe. */
-public final class JdbcOutbox implements Outbox {
+final class JdbcOutbox implements Outbox {
   private static final Duration START_WAIT = Duration.ofSeconds(5);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(25);
 
@@ -55,13 +54,9 @@ public final class JdbcOutbox implements Outbox {
   private final Relay relay;
   private final OutboxExtension extension;
 
-  JdbcOutbox(
-      DataSource dataSource,
-      BrokerMessaging messaging,
-      Transactions transactions,
-      Duration inboxRetention) {
+  JdbcOutbox(DataSource dataSource, BrokerMessaging messaging, Duration inboxRetention) {
     this.messaging = messaging;
-    this.transactions = transactions;
+    this.transactions = new JdbcTransactions(dataSource);
     // Idle threads end, so the pool needs no shutdown.
     Executor threads =
         new ThreadPoolExecutor(
@@ -115,7 +110,7 @@ public final class JdbcOutbox implements Outbox {
 
   @Override
   public <E extends Exception> void inTransaction(Work<E> work) throws SQLException, E {
-    transactions.run(Objects.requireNonNull(work, "work"));
+    transactions.<E>run(Objects.requireNonNull(work, "work")::run);
   }
 
   @Override
@@ -140,15 +135,8 @@ public final class JdbcOutbox implements Outbox {
   @Override
   public <T> BatchHandler<T> batchInbox(
       Function<Delivery<T>, @Nullable String> id, BatchInboxHandler<T> handler) {
-    return batchInbox(transactions, id, handler);
-  }
-
-  /** Like the public methods, for a framework whose handlers each have their own transactions. */
-  public <T> BatchHandler<T> batchInbox(
-      Transactions ofHandler,
-      Function<Delivery<T>, @Nullable String> id,
-      BatchInboxHandler<T> handler) {
-    return new Inbox<>(inboxTable, ofHandler, duplicates, id, handler);
+    Objects.requireNonNull(handler, "handler");
+    return new Inbox<>(inboxTable, transactions, duplicates, id, handler::handle);
   }
 
   private static @Nullable String messageId(Delivery<?> delivery) {
