@@ -8,12 +8,27 @@ import io.floatvalve.testkit.AdminServer;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.Readings;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** What the health and the metrics show of RabbitMQ's management API. */
 @NeedsRabbit(ownProcess = true)
 final class BrokerSideTest {
+  private static RabbitNode managed;
+
+  @BeforeAll
+  static void startNode() {
+    managed = RabbitNode.startManaged();
+  }
+
+  @AfterAll
+  static void stopNode() {
+    managed.close();
+  }
 
   @Test
   void rareQuestion_seesTheBrokersSide(RabbitNode node) throws Exception {
@@ -35,12 +50,47 @@ final class BrokerSideTest {
   }
 
   @Test
+  void standby_saysSo_untilItTakesOver() throws Exception {
+    try (var active = managedFixture();
+        var standby = managedFixture()) {
+      for (String type : List.of("quorum", "classic")) {
+        String queue = active.queue(type, Map.of("x-single-active-consumer", true));
+        active.publish(queue, 0, 1);
+        var first = active.messaging.consumer(queue).name(type).ordered().pull();
+        ConsumerFixture.next(first).ack(); // so it has subscribed before the standby
+        standby.messaging.consumer(queue).name(type).ordered().start(delivery -> {});
+      }
+      eventually()
+          .untilAsserted(
+              () ->
+                  assertThat(standby.messaging.explain())
+                      .contains("'quorum': standby", "'classic': standby"));
+      eventually()
+          .untilAsserted(
+              () ->
+                  assertThat(active.messaging.explain())
+                      .contains("'quorum': idle", "'classic': idle")
+                      .containsPattern("consumers +2"));
+
+      active.messaging.close();
+
+      eventually()
+          .untilAsserted(
+              () ->
+                  assertThat(standby.messaging.explain())
+                      .contains("'quorum': idle", "'classic': idle"));
+    }
+  }
+
+  private static ConsumerFixture managedFixture() {
+    return new ConsumerFixture(
+        managed,
+        RabbitMessaging.builder().uri(managed.uri()).managementUri(managed.managementUrl()));
+  }
+
+  @Test
   void backlogAndDeadLetters_areMetrics() throws Exception {
-    try (RabbitNode node = RabbitNode.startManaged();
-        var fixture =
-            new ConsumerFixture(
-                node,
-                RabbitMessaging.builder().uri(node.uri()).managementUri(node.managementUrl()))) {
+    try (var fixture = managedFixture()) {
       RabbitMessaging messaging = fixture.messaging;
       String queue = fixture.queue("quorum");
       CompletableFuture<Boolean> repaired = new CompletableFuture<>();

@@ -79,13 +79,25 @@ public record BrokerStatistics(
    * @param unacked messages that were delivered to this consumer and are not acknowledged
    * @param blockedOnUnacked whether the broker delivers nothing until this consumer acknowledges
    *     messages
+   * @param standby whether the broker says that another consumer is the active one
    */
   public record Member(
       String name,
       boolean own,
       OptionalLong unusedPrefetch,
       OptionalLong unacked,
-      boolean blockedOnUnacked) {}
+      boolean blockedOnUnacked,
+      boolean standby) {
+    /** Describes a consumer that is not known to be a standby. */
+    public Member(
+        String name,
+        boolean own,
+        OptionalLong unusedPrefetch,
+        OptionalLong unacked,
+        boolean blockedOnUnacked) {
+      this(name, own, unusedPrefetch, unacked, blockedOnUnacked, false);
+    }
+  }
 
   /** Creates statistics in which all numbers are unknown. */
   private static BrokerStatistics from(String source, Duration age) {

@@ -157,6 +157,7 @@ public record Explanation(
     return switch (state) {
       case FLOWING -> findings.isEmpty() ? "working" : "working, with problems";
       case IDLE -> "idle";
+      case STANDBY -> "standby, while another consumer is the active one";
       case STALLED -> "STALLED, messages wait and none is processed";
       case WAITING -> "paused, or without a handler";
       case DISCONNECTED -> "NOT CONNECTED";

@@ -8,6 +8,8 @@ public enum FlowState {
    * contains messages.
    */
   IDLE,
+  /** The broker says that it sends all messages to another consumer. */
+  STANDBY,
   /** Messages are waiting, and none is processed. */
   STALLED,
   /** The application has paused the consumer, or has not set a handler. */

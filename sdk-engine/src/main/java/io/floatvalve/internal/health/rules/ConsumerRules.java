@@ -87,12 +87,22 @@ public final class ConsumerRules {
                 || s.recently(ConsumerStatus::polled) > 0
                 || !s.hasLasted(s.since().settled(), MIN_SILENCE)
                 || (hasWork(s) && !s.hasStoodStill(MIN_SILENCE));
-        boolean work = hasWork(s) || s.dueAtBroker() > 0;
-        yield work
-            ? moved || s.isBackingOff() ? FlowState.FLOWING : FlowState.STALLED
-            : s.recently(ConsumerStatus::polled) > 0 ? FlowState.FLOWING : FlowState.IDLE;
+        if (hasWork(s) || dueForThisConsumer(s) > 0) {
+          yield moved || s.isBackingOff() ? FlowState.FLOWING : FlowState.STALLED;
+        }
+        yield s.recently(ConsumerStatus::polled) > 0 ? FlowState.FLOWING : withoutWork(s);
       }
     };
+  }
+
+  private static long dueForThisConsumer(ConsumerSnapshot s) {
+    BrokerStatistics view = s.view();
+    return view == null || view.mayBeStandby() ? 0 : s.dueAtBroker();
+  }
+
+  private static FlowState withoutWork(ConsumerSnapshot s) {
+    BrokerStatistics.Member own = s.own();
+    return own != null && own.standby() ? FlowState.STANDBY : FlowState.IDLE;
   }
 
   /** Returns whether messages wait in memory, or are being handled. */
@@ -124,13 +134,10 @@ public final class ConsumerRules {
   private static Optional<Finding> stalled(ConsumerSnapshot s) {
     ConsumerStatus status = s.status();
     long waiting = status.allWaiting();
-    BrokerStatistics view = s.view();
     if (waiting == 0
-        && view != null
-        && !view.mayBeStandby()
         && s.hasLasted(s.since().arrived(), MAX_STATISTICS_AGE)
         && s.hasLasted(s.since().settled(), MAX_STATISTICS_AGE)) {
-      waiting = s.dueAtBroker();
+      waiting = dueForThisConsumer(s);
     }
     if (waiting == 0 || state(s) != FlowState.STALLED) {
       return Optional.empty();

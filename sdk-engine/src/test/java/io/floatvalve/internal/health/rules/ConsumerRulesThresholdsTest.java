@@ -421,6 +421,21 @@ final class ConsumerRulesThresholdsTest {
   }
 
   @Test
+  void standby_isNotStalled_byTheBacklogOfTheActiveConsumer() {
+    var unknown = OptionalLong.empty();
+    var other = new Member("other", false, unknown, unknown, false);
+    for (boolean known : List.of(true, false)) {
+      var own = new Member("own", true, unknown, unknown, false, known);
+      ConsumerSnapshotBuilder builder = new ConsumerSnapshotBuilder().idle(TEN_SECONDS);
+      builder.view =
+          view().withSpread(Spread.ONE).withBacklog(5, 0).withConsumers(List.of(own, other));
+
+      assertThat(builder.explain().state()).isEqualTo(known ? FlowState.STANDBY : FlowState.IDLE);
+      assertThat(builder.explain().findings()).isEmpty();
+    }
+  }
+
+  @Test
   void explanation_containsAllKnownValues() {
     String text =
         builder(

@@ -156,13 +156,17 @@ final class ManagementStatistics implements BrokerStatisticsReader {
   private static List<Member> consumers(Json queue, String name) {
     List<Member> members = new ArrayList<>();
     boolean ownCounted = false;
+    String active = queue.at("single_active_consumer_tag").text();
     for (Json each : queue.at("consumer_details").elements()) {
       String tag = each.at("consumer_tag").text();
       boolean own = !name.isEmpty() && tag.startsWith(name);
       // While the prefetch is being changed, this application has two consumers on the queue. Only
       // one of them is counted.
       if (!own || !ownCounted) {
-        members.add(new Member(tag, own, OptionalLong.empty(), OptionalLong.empty(), false));
+        boolean standby =
+            !active.isEmpty() && !(own ? active.startsWith(name) : active.equals(tag));
+        members.add(
+            new Member(tag, own, OptionalLong.empty(), OptionalLong.empty(), false, standby));
       }
       ownCounted |= own;
     }
