@@ -102,6 +102,20 @@ class ForeignQueueTest {
     }
   }
 
+  @Test
+  void unorderedConsumer_starts_ifItCannotSeeTheSingleActiveConsumer() throws Exception {
+    try (ConsumerFixture reader = asUserWhoMayOnlyRead()) {
+      String queue = reader.queue("quorum", SINGLE_ACTIVE);
+      reader.publish(queue, 0, 1);
+      CountDownLatch handled = new CountDownLatch(1);
+
+      reader.messaging.consumer(queue).declareRetryQueues(false).start(each -> handled.countDown());
+
+      assertThat(handled.await(30, TimeUnit.SECONDS)).isTrue();
+      assertThat(findings(reader.messaging)).doesNotContain("order-not-kept");
+    }
+  }
+
   private static boolean isNew(GetResponse message) {
     return !message.getEnvelope().isRedeliver();
   }

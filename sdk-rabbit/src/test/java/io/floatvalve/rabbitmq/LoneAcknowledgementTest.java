@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 final class LoneAcknowledgementTest {
   private static final RabbitConsumerSettings LONG_DELAY =
       new RabbitConsumerSettings(
-          null, 0, false, false, null, Duration.ofHours(1), false, null, ConsumerKind.OWN);
+          null, 0, false, false, false, null, Duration.ofHours(1), false, null, ConsumerKind.OWN);
 
   @Test
   void loneMessage_isAcknowledgedAtOnce_andThoseRightAfterItTogether(RabbitNode node)

@@ -116,7 +116,8 @@ final class LongNamesTest {
 
   private void consume(String queue, boolean ordered) {
     var builder = messaging.consumer(queue, Codec.text());
-    (ordered ? builder.ordered() : builder).start(delivery -> handled.add(delivery.value()));
+    (ordered ? builder.ordered() : builder.concurrency(16))
+        .start(delivery -> handled.add(delivery.value()));
   }
 
   private void assertReceives(List<String> queues) throws IOException {
@@ -217,7 +218,12 @@ final class LongNamesTest {
     connect("v");
     String dead = CHINESE + ".dead";
     declare(CHINESE, "classic", dead);
-    var consumer = messaging.consumer(CHINESE).deadLetter(dead).start(d -> d.deadLetter("bad"));
+    var consumer =
+        messaging
+            .consumer(CHINESE)
+            .concurrency(16)
+            .deadLetter(dead)
+            .start(d -> d.deadLetter("bad"));
     channel.basicPublish("", CHINESE, null, new byte[1]);
     eventually().until(() -> channel.messageCount(dead) == 1);
     consumer.close();

@@ -34,7 +34,9 @@ final class LowRateLimitTest {
           fixture.messaging.consumer(queue).rateLimit(RateLimit.messages(20, Duration.ofHours(1)));
       AtomicInteger calls = new AtomicInteger();
 
-      (oneKey ? builder.assumeSingleConsumer().orderedBy(message -> "key") : builder)
+      (oneKey
+              ? builder.assumeSingleConsumer().orderedBy(message -> "key")
+              : builder.concurrency(16))
           .start(
               delivery -> {
                 calls.incrementAndGet();

@@ -137,7 +137,7 @@ class QueueWarningsTest {
         "quorum",
         Map.of("x-delivery-limit", 1_000_000, "x-single-active-consumer", singleActive));
 
-    consumeOnTwoChannels(fixture.messaging.consumer(queue).consumerPriority(5));
+    consumeOnTwoChannels(fixture.messaging.consumer(queue).concurrency(16).consumerPriority(5));
 
     assertThat(warnings())
         .hasSize(singleActive && node.isAtLeast("4.3") ? 1 : 0)

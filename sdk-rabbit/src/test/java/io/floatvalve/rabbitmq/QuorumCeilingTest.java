@@ -184,7 +184,11 @@ class QuorumCeilingTest {
     String queue = queue(true, 20);
     fixture.publish(queue, 0, MESSAGES);
 
-    assertThat(takenInOutage(queue, fixture.messaging.consumer(queue).memoryLimit(512 << 20), kind))
+    assertThat(
+            takenInOutage(
+                queue,
+                fixture.messaging.consumer(queue).concurrency(16).memoryLimit(512 << 20),
+                kind))
         .isLessThanOrEqualTo(250);
   }
 
@@ -251,6 +255,7 @@ class QuorumCeilingTest {
     fixture
         .messaging
         .consumer(queue)
+        .concurrency(16)
         .declareRetryQueues(false)
         .retryDelays(Duration.ofMinutes(1))
         .start(this::retry);
@@ -273,7 +278,11 @@ class QuorumCeilingTest {
         RabbitMessaging instance = watch(through(fixture.node, proxy).build())) {
       AmqpTap tap = AmqpTap.on(proxy);
       var builder =
-          instance.consumer(queue).declareRetryQueues(false).retryDelays(Duration.ofMillis(200));
+          instance
+              .consumer(queue)
+              .concurrency(16)
+              .declareRetryQueues(false)
+              .retryDelays(Duration.ofMillis(200));
       if (prefetch > 0) {
         builder.prefetch(prefetch);
       }

@@ -329,6 +329,11 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
         };
   }
 
+  /** Leaves a setting as it is, whatever the application's default is. */
+  public final void declineDefault(Setting setting) {
+    chosen.add(setting);
+  }
+
   /** Runs a task that sets the application's defaults, which need not suit each consumer. */
   public final void applyDefaults(Runnable task) {
     boolean own = hasOwnConcurrency;
@@ -505,6 +510,11 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
         delivery -> handler.handle(delivery, new SwitchedDelivery((HandledDelivery) delivery)));
   }
 
+  /** Returns whether the application has left it to Floatvalve how many calls run at once. */
+  protected final boolean hasDefaultConcurrency() {
+    return !pulls && container == null && !chosen.contains(Setting.CONCURRENCY);
+  }
+
   protected final boolean feedsContainer() {
     return container != null;
   }
@@ -538,10 +548,14 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
 
   ConsumerSettings pullSettings() {
     pulls = true;
-    consumers.applyOverrides(name, this);
-    pulls = false;
-    throwIf(!backOff.isEmpty(), "backOffOn needs a handler, and pull() has none");
-    throwIf(handlerTimeout != null, "handlerTimeout needs a handler, and pull() has none");
-    return settings(/* pull= */ true, prefetch == 0 ? DEFAULT_PULLED : prefetch, 1, Duration.ZERO);
+    try {
+      consumers.applyOverrides(name, this);
+      throwIf(!backOff.isEmpty(), "backOffOn needs a handler, and pull() has none");
+      throwIf(handlerTimeout != null, "handlerTimeout needs a handler, and pull() has none");
+      return settings(
+          /* pull= */ true, prefetch == 0 ? DEFAULT_PULLED : prefetch, 1, Duration.ZERO);
+    } finally {
+      pulls = false;
+    }
   }
 }

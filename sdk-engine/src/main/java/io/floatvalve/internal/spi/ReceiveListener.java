@@ -6,6 +6,11 @@ package io.floatvalve.internal.spi;
  * channel.
  */
 public interface ReceiveListener {
+  /** Returns whether the application still waits in {@code start}, which can throw a rejection. */
+  default boolean isStartWaiting() {
+    return false;
+  }
+
   /**
    * A message can be polled. After {@link ReceiveLink#poll} has returned null, the channel must
    * call this as soon as there is a message.

@@ -128,6 +128,11 @@ public final class ConsumerRecovery implements ConsumerChannel.Listener, Finding
     startup.await(started);
   }
 
+  @Override
+  public boolean isStartWaiting() {
+    return !started.isDone();
+  }
+
   private void reopenChannel(int attempt) {
     try {
       threads.execute(() -> tryToOpen(attempt));

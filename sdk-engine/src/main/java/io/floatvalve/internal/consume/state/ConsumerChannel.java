@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class ConsumerChannel implements ReceiveListener, HandlerPublishes.Input {
   /** Is called on threads of the client library, so it must not take the consumer's lock. */
   public interface Listener {
+    boolean isStartWaiting();
+
     void messageAvailable();
 
     void disconnected(String detail);
@@ -172,6 +174,11 @@ public final class ConsumerChannel implements ReceiveListener, HandlerPublishes.
   }
 
   // The client library calls the following methods on its own threads.
+
+  @Override
+  public boolean isStartWaiting() {
+    return listener.isStartWaiting();
+  }
 
   @Override
   public void messageAvailable() {

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param priority consumers with a higher priority receive messages first
  * @param exclusive whether this must be the only consumer of the queue
  * @param assumesSingleConsumer whether the application itself keeps a second consumer away
+ * @param hasDefaultConcurrency whether nobody has chosen how many calls run at once
  * @param streamOffset where to begin in a stream; null if it is not set
  * @param acknowledgementDelay how long an acknowledgement may wait to be sent together with others
  * @param retryQueues whether failed messages wait in a retry queue, instead of in memory
@@ -22,6 +23,7 @@ public record RabbitConsumerSettings(
     int priority,
     boolean exclusive,
     boolean assumesSingleConsumer,
+    boolean hasDefaultConcurrency,
     @Nullable StreamOffset streamOffset,
     Duration acknowledgementDelay,
     boolean retryQueues,
@@ -31,7 +33,7 @@ public record RabbitConsumerSettings(
 
   public static RabbitConsumerSettings defaults() {
     return new RabbitConsumerSettings(
-        null, 0, false, false, null, ACKNOWLEDGEMENT_DELAY, true, null, ConsumerKind.OWN);
+        null, 0, false, false, false, null, ACKNOWLEDGEMENT_DELAY, true, null, ConsumerKind.OWN);
   }
 
   public String retryQueueOf(String source) {

@@ -53,7 +53,7 @@ final class FloatvalveInstance implements Instance {
             .subscription(Broker.SUBSCRIPTION)
             .retryDelays(Deployment.RETRY_DELAY);
     return switch (deployment.order()) {
-      case NONE -> builder;
+      case NONE -> builder.concurrency(16); // a queue with a single active consumer needs it
       case ALL -> SingleConsumer.assume(builder).ordered();
       case BY_KEY ->
           KeyOrder.by(builder, message -> deployment.keyOf(Messages.number(message.payload())));
