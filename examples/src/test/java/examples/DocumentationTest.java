@@ -97,6 +97,7 @@ class DocumentationTest {
 
         Logger log;
         String secret;
+        String uri;
         MeterRegistry registry;
         OpenTelemetry openTelemetry;
         Messaging messaging;
