@@ -32,4 +32,4 @@ jobs:
       - run: ./check
         if: runner.os != 'Windows'
       # On Windows, this step runs in PowerShell.
-      - run: mvn install -Prelease -Dfast "-Dmaven.test.skip" -am -pl sdk-bom,sdk-rabbit,sdk-pulsar,sdk-jackson,sdk-test,sdk-spring
+      - run: mvn install -Prelease -Dfast "-Dmaven.test.skip" -am -pl sdk-bom,sdk-rabbit,sdk-pulsar,sdk-jackson,sdk-jdbc,sdk-test,sdk-spring

@@ -35,6 +35,11 @@
     </dependency>
     <dependency>
       <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-jdbc</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-test</artifactId>
       <scope>test</scope>
     </dependency>

@@ -57,6 +57,7 @@ class DocumentationTest {
       import com.rabbitmq.client.impl.OAuth2ClientCredentialsGrantCredentialsProvider.*;
       import io.floatvalve.*;
       import io.floatvalve.jackson.JsonCodec;
+      import io.floatvalve.jdbc.*;
       import io.floatvalve.micrometer.FloatvalveMetrics;
       import io.floatvalve.opentelemetry.TracingInterceptor;
       import io.floatvalve.pulsar.*;
@@ -105,6 +106,9 @@ class DocumentationTest {
         Publisher<Order> orders;
         Order order;
         List<Order> batch;
+        javax.sql.DataSource dataSource;
+        Outbox outbox;
+        OutboxPublisher<Invoice> invoices;
 
         abstract void bill(Order order);
         abstract HttpResponse<Void> post(Order order);
@@ -113,6 +117,7 @@ class DocumentationTest {
         abstract Invoice invoiceFor(Order order);
         abstract boolean isBilled(String messageId);
         abstract void insertAll(List<Delivery<Order>> deliveries);
+        abstract void insert(java.sql.Connection connection, Order order);
         abstract void resize(Image image);
         abstract void retryLater(Message message);
         abstract void runTheTest();

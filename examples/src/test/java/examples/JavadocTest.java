@@ -50,6 +50,7 @@ final class JavadocTest {
       """
       import io.floatvalve.*;
       import io.floatvalve.jackson.*;
+      import io.floatvalve.jdbc.*;
       import io.floatvalve.pulsar.*;
       import io.floatvalve.rabbitmq.*;
       import io.floatvalve.spring.*;
@@ -62,6 +63,7 @@ final class JavadocTest {
         record Order(String id) {}
 
         Messaging messaging;
+        javax.sql.DataSource dataSource;
         Order order;
 
         abstract void bill(Order order);

@@ -1,10 +1,9 @@
 package io.floatvalve.micrometer;
 
-import java.util.function.Supplier;
-import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.Delivery;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
+import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.PublishException;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.internal.base.TracedDelivery;
@@ -24,6 +23,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

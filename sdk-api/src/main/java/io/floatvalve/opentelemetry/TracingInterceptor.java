@@ -1,9 +1,9 @@
 package io.floatvalve.opentelemetry;
 
-import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.Delivery;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
+import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.internal.base.TracedDelivery;
 import io.opentelemetry.api.OpenTelemetry;

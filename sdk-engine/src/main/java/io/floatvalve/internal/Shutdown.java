@@ -1,6 +1,5 @@
 package io.floatvalve.internal;
 
-import java.util.List;
 import io.floatvalve.internal.base.Daemons;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.health.TextFormat;
@@ -9,6 +8,7 @@ import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.request.RequesterShutdown;
 import io.floatvalve.internal.util.CallbackThread;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Closes a {@code Messaging}: waits for running handlers and the callbacks of replies, then closes
- * outboxes, publishers, consumers and connections, in this order. So a handler can publish until it returns.
+ * outboxes, publishers, consumers and connections, in this order. So a handler can publish until it
+ * returns.
  */
 final class Shutdown {
   private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);

@@ -1,6 +1,5 @@
 package io.floatvalve.internal;
 
-import io.floatvalve.internal.util.Interceptors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,6 +15,7 @@ import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.PublishLink;
+import io.floatvalve.internal.util.Interceptors;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,7 +4,11 @@ import io.floatvalve.Delivery;
 import java.sql.Connection;
 import java.util.List;
 
-/** Handles several messages in one transaction: see {@link Outbox#batchInbox(BatchInboxHandler)}. */
+/**
+ * Handles several messages in one transaction: see {@link Outbox#batchInbox(BatchInboxHandler)}.
+ *
+ * @since 0.11.0
+ */
 @FunctionalInterface
 public interface BatchInboxHandler<T> {
   /** Handles at least one message. The list has the order of the batch, and no duplicates. */

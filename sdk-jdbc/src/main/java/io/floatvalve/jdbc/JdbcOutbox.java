@@ -1,8 +1,5 @@
 package io.floatvalve.jdbc;
 
-import io.floatvalve.jdbc.internal.transaction.JdbcTransactions;
-import io.floatvalve.jdbc.internal.monitor.OutboxExtension;
-import io.floatvalve.jdbc.internal.monitor.Monitor;
 import io.floatvalve.BatchHandler;
 import io.floatvalve.Delivery;
 import io.floatvalve.MessageHandler;
@@ -15,6 +12,8 @@ import io.floatvalve.internal.consume.failure.ExceptionRules;
 import io.floatvalve.internal.publish.DeferredPublisher;
 import io.floatvalve.jdbc.internal.inbox.Duplicates;
 import io.floatvalve.jdbc.internal.inbox.Inbox;
+import io.floatvalve.jdbc.internal.monitor.Monitor;
+import io.floatvalve.jdbc.internal.monitor.OutboxExtension;
 import io.floatvalve.jdbc.internal.relay.Relay;
 import io.floatvalve.jdbc.internal.relay.RelayEvents;
 import io.floatvalve.jdbc.internal.relay.RouteWorker;
@@ -25,6 +24,7 @@ import io.floatvalve.jdbc.internal.table.OutboxTable;
 import io.floatvalve.jdbc.internal.table.Route;
 import io.floatvalve.jdbc.internal.table.RowWriter;
 import io.floatvalve.jdbc.internal.table.Sql;
+import io.floatvalve.jdbc.internal.transaction.JdbcTransactions;
 import io.floatvalve.jdbc.internal.transaction.Transactions;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -87,7 +87,8 @@ final class JdbcOutbox implements Outbox {
       } else if (ExceptionRules.matches(List.of(Outages.database(), Outages.network()), cause)) {
         events.databaseFailed(cause);
       } else {
-        throw new MessagingException("The outbox cannot use its database: " + Sql.describe(cause), cause);
+        throw new MessagingException(
+            "The outbox cannot use its database: " + Sql.describe(cause), cause);
       }
     }
     messaging.addExtension(extension);

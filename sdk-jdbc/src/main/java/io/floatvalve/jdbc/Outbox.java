@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Each instance of the application runs a relay, which moves the committed rows to the broker.
  * One instance at a time relays each destination. The outbox borrows up to four connections from
  * the pool, each for one statement, and holds none while it waits for the broker.
+ *
+ * @since 0.11.0
  */
 public interface Outbox extends AutoCloseable {
   /**
@@ -101,7 +103,9 @@ public interface Outbox extends AutoCloseable {
    */
   <T> MessageHandler<T> inbox(InboxHandler<T> handler);
 
-  /** Like {@link #inbox(InboxHandler)}, for a producer that has the ID in a header or the payload. */
+  /**
+   * Like {@link #inbox(InboxHandler)}, for a producer that has the ID in a header or the payload.
+   */
   <T> MessageHandler<T> inbox(Function<Delivery<T>, @Nullable String> id, InboxHandler<T> handler);
 
   /**

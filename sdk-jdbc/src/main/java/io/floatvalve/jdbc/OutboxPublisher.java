@@ -18,6 +18,8 @@ import java.util.function.Consumer;
  * database, {@link PublishException} for a message that is invalid or too large, and {@link
  * MessagingException} if the codec, an interceptor or the database fails. Let these exceptions roll
  * the transaction back.
+ *
+ * @since 0.11.0
  */
 public interface OutboxPublisher<T> {
   /** Stores a value in the open transaction of this connection. */

@@ -1,4 +1,7 @@
-/** An outbox and an inbox in the application's database. Start with {@link io.floatvalve.jdbc.Outbox}. */
+/**
+ * An outbox and an inbox in the application's database. Start with {@link
+ * io.floatvalve.jdbc.Outbox}.
+ */
 @NullMarked
 package io.floatvalve.jdbc;
 

@@ -253,7 +253,8 @@ abstract class CallContract extends OutboxFixture {
   }
 
   @Test
-  void smallPoolWithoutAutoCommitThatReadsUncommitted_publishesOnlyWhatIsCommitted() throws Exception {
+  void smallPoolWithoutAutoCommitThatReadsUncommitted_publishesOnlyWhatIsCommitted()
+      throws Exception {
     try (TestDatabase odd =
         new TestDatabase(
             product,

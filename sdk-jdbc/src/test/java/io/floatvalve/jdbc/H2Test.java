@@ -1,6 +1,7 @@
 package io.floatvalve.jdbc;
 
 import org.junit.jupiter.api.Nested;
+
 final class H2Test {
   @Nested
   final class CallRules extends CallContract {
@@ -22,5 +23,4 @@ final class H2Test {
       super(null);
     }
   }
-
 }

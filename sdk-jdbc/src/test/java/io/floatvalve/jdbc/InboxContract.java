@@ -49,7 +49,8 @@ abstract class InboxContract extends OutboxFixture {
   }
 
   private void book(Delivery<String> delivery, Connection connection) throws SQLException {
-    try (PreparedStatement insert = connection.prepareStatement("insert into bookings values (?)")) {
+    try (PreparedStatement insert =
+        connection.prepareStatement("insert into bookings values (?)")) {
       insert.setString(1, delivery.value());
       insert.executeUpdate();
     }
@@ -142,7 +143,8 @@ abstract class InboxContract extends OutboxFixture {
     handle(
         (delivery, connection) -> {
           book(delivery, connection);
-          assertThat(delivery.value().equals("ack") ? delivery.ack() : delivery.discard("old")).isTrue();
+          assertThat(delivery.value().equals("ack") ? delivery.ack() : delivery.discard("old"))
+              .isTrue();
           if (delivery.attempt() == 1) {
             throw new IOException("checked");
           }
@@ -213,7 +215,9 @@ abstract class InboxContract extends OutboxFixture {
     assertBookedOnce("placed");
     assertThat(reasonsOfDeadLetters())
         .hasSize(2)
-        .allSatisfy(reason -> assertThat(reason).contains("cannot be decoded", "Give each event its own ID"));
+        .allSatisfy(
+            reason ->
+                assertThat(reason).contains("cannot be decoded", "Give each event its own ID"));
   }
 
   @Test
@@ -251,7 +255,9 @@ abstract class InboxContract extends OutboxFixture {
     payments.publishAll(List.of("e:1", "e:retry", "e:3"));
     messaging.awaitIdle();
 
-    assertBookedOnce("a:1", "a:retry", "a:3", "b:throw", "b:2", "d:1", "d:retry", "d:3", "e:1", "e:retry", "e:3");
+    assertBookedOnce(
+        "a:1", "a:retry", "a:3", "b:throw", "b:2", "d:1", "d:retry", "d:3", "e:1", "e:retry",
+        "e:3");
     assertThat(arrived("orders"))
         .containsSubsequence("a:1", "a:retry", "a:3")
         .containsSubsequence("b:throw", "b:2")
@@ -278,10 +284,14 @@ abstract class InboxContract extends OutboxFixture {
       messaging.awaitIdle();
     }
     outbox.close();
-    Outbox forgetful = Outbox.builder(database.pool, messaging).inboxRetention(Duration.ofMillis(1)).build();
+    Outbox forgetful =
+        Outbox.builder(database.pool, messaging).inboxRetention(Duration.ofMillis(1)).build();
     forgetful.close();
     payments.publishAll(numbered("a", 2_100));
-    var unused = consumer().startBatch(1_500, Duration.ofMillis(50), forgetful.batchInbox((all, connection) -> {}));
+    var unused =
+        consumer()
+            .startBatch(
+                1_500, Duration.ofMillis(50), forgetful.batchInbox((all, connection) -> {}));
     eventually().until(() -> database.count("floatvalve_inbox") == 2_101);
 
     outbox = Outbox.create(database.pool, messaging);

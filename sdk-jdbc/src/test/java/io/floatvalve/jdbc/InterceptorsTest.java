@@ -24,11 +24,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 @NeedsRabbit
 final class InterceptorsTest {
-  @RegisterExtension static final OpenTelemetryExtension TELEMETRY = OpenTelemetryExtension.create();
+  @RegisterExtension
+  static final OpenTelemetryExtension TELEMETRY = OpenTelemetryExtension.create();
 
   @Test
   @SuppressWarnings("try") // a scope is only opened and closed
-  void contextOfTheCall_reachesTheConsumer_inOneTraceThroughTheRelay(RabbitNode node) throws Exception {
+  void contextOfTheCall_reachesTheConsumer_inOneTraceThroughTheRelay(RabbitNode node)
+      throws Exception {
     List<Thread> callers = new CopyOnWriteArrayList<>();
     Interceptor addsTenant =
         new Interceptor() {
@@ -53,9 +55,11 @@ final class InterceptorsTest {
       Outbox outbox = Outbox.create(database.pool, messaging);
       var events = outbox.open(messaging.publisher(queue, Codec.text()));
       CompletableFuture<Message> received = new CompletableFuture<>();
-      var unused = messaging.consumer(queue).start(delivery -> received.complete(delivery.message()));
+      var unused =
+          messaging.consumer(queue).start(delivery -> received.complete(delivery.message()));
 
-      Span request = TELEMETRY.getOpenTelemetry().getTracer("test").spanBuilder("request").startSpan();
+      Span request =
+          TELEMETRY.getOpenTelemetry().getTracer("test").spanBuilder("request").startSpan();
       try (Scope scope = request.makeCurrent()) {
         outbox.inTransaction(connection -> events.publish("a"));
       }

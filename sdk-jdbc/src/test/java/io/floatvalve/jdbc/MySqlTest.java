@@ -26,5 +26,4 @@ final class MySqlTest {
       super(DatabaseProduct.MYSQL);
     }
   }
-
 }

@@ -26,5 +26,4 @@ final class PostgreSqlTest {
       super(DatabaseProduct.POSTGRESQL);
     }
   }
-
 }

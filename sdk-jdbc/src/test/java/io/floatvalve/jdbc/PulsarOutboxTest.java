@@ -69,7 +69,9 @@ final class PulsarOutboxTest {
   private static <T> Schema<T> versionOfOrder(Class<T> type) {
     String definition = Schema.AVRO(type).getSchemaInfo().getSchemaDefinition();
     return Schema.AVRO(
-        SchemaDefinition.<T>builder().withJsonDef(definition.replace(type.getSimpleName(), "Order")).build());
+        SchemaDefinition.<T>builder()
+            .withJsonDef(definition.replace(type.getSimpleName(), "Order"))
+            .build());
   }
 
   @Test
@@ -78,11 +80,14 @@ final class PulsarOutboxTest {
     var byShort = outbox.open(messaging.publisher(topic, Codec.text()).keyedBy(value -> "a"));
     var byFull =
         outbox.open(
-            messaging.publisher("persistent://public/default/" + topic, Codec.text()).keyedBy(value -> "a"));
+            messaging
+                .publisher("persistent://public/default/" + topic, Codec.text())
+                .keyedBy(value -> "a"));
     List<String> values = numbered("a", 50);
 
     outbox.inTransaction(
-        connection -> values.forEach(each -> (each.endsWith("0") ? byFull : byShort).publish(each)));
+        connection ->
+            values.forEach(each -> (each.endsWith("0") ? byFull : byShort).publish(each)));
 
     for (String each : values) {
       assertThat(consumer.receive(30, SECONDS).getData()).asString().isEqualTo(each);
@@ -110,10 +115,17 @@ final class PulsarOutboxTest {
         messaging
             .consumer(topic + "-in")
             .subscription("s")
-            .start(outbox.inbox(delivery -> "1", (delivery, c) -> forward.publish(delivery.message())));
+            .start(
+                outbox.inbox(
+                    delivery -> "1", (delivery, c) -> forward.publish(delivery.message())));
 
     try (Producer<byte[]> producer = plain.newProducer().topic(topic + "-in").create()) {
-      producer.newMessage().keyBytes(new byte[] {-1, 0}).orderingKey(new byte[] {-2}).value(new byte[1]).send();
+      producer
+          .newMessage()
+          .keyBytes(new byte[] {-1, 0})
+          .orderingKey(new byte[] {-2})
+          .value(new byte[1])
+          .send();
     }
 
     Message<byte[]> received = consumer.receive(30, SECONDS);
@@ -124,16 +136,19 @@ final class PulsarOutboxTest {
   @Test
   void messageOfAConfiguredProducer_isNotSentByAnotherOne() throws Exception {
     Consumer<byte[]> consumer = subscribe(Schema.BYTES);
-    var builder = messaging.publisher(topic).configureProducer(p -> p.compressionType(CompressionType.LZ4));
+    var builder =
+        messaging.publisher(topic).configureProducer(p -> p.compressionType(CompressionType.LZ4));
     var configured = outbox.open(builder);
     outbox.close();
     outbox.inTransaction(connection -> configured.publish(new byte[6 << 20]));
     outbox = Outbox.create(database.pool, messaging);
     var ordinary = outbox.open(messaging.publisher(topic));
 
-    eventually().until(() -> database.count("floatvalve_outbox where error = 'NEEDS_PUBLISHER'") == 1);
+    eventually()
+        .until(() -> database.count("floatvalve_outbox where error = 'NEEDS_PUBLISHER'") == 1);
     assertThatThrownBy(() -> outbox.open(builder)).hasMessageContaining("configureProducer");
-    assertThatThrownBy(() -> outbox.inTransaction(connection -> ordinary.publish(new byte[6 << 20])))
+    assertThatThrownBy(
+            () -> outbox.inTransaction(connection -> ordinary.publish(new byte[6 << 20])))
         .isInstanceOf(PublishException.class);
 
     outbox.close();

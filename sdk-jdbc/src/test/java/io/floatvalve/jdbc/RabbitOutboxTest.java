@@ -97,7 +97,8 @@ final class RabbitOutboxTest {
   }
 
   @Test
-  void publishersOfOneExchange_keepTheirRoutingKeys_andOnlyABroadcastMayReachNobody() throws Exception {
+  void publishersOfOneExchange_keepTheirRoutingKeys_andOnlyABroadcastMayReachNobody()
+      throws Exception {
     String placed = queue("placed", Map.of());
     String paid = queue("paid", Map.of());
     var optional = outbox.open(messaging.broadcastPublisher(name, "viewed", Codec.text()));
@@ -133,7 +134,8 @@ final class RabbitOutboxTest {
             .consumer(source)
             .start(outbox.inbox((delivery, connection) -> forward.publish(delivery.message())));
 
-    channel.basicPublish(name, "in", new AMQP.BasicProperties.Builder().messageId("1").build(), new byte[1]);
+    channel.basicPublish(
+        name, "in", new AMQP.BasicProperties.Builder().messageId("1").build(), new byte[1]);
 
     eventually().until(() -> channel.messageCount(target) == 1);
     assertThat(channel.basicGet(target, true).getProps().getDeliveryMode()).isEqualTo(2);
@@ -161,7 +163,8 @@ final class RabbitOutboxTest {
     String queue = queue("q", Map.of());
     var unused = outbox.open(messaging.publisher(queue));
 
-    assertThatThrownBy(() -> outbox.open(messaging.publisher(queue).rateLimit(RateLimit.messagesPerSecond(5))))
+    assertThatThrownBy(
+            () -> outbox.open(messaging.publisher(queue).rateLimit(RateLimit.messagesPerSecond(5))))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("rateLimit");
   }

@@ -56,7 +56,8 @@ abstract class RelayContract extends OutboxFixture {
   @Test
   void publishersOfOneDestination_shareTheOrder() throws Exception {
     var cancellations =
-        outbox.open(messaging.publisher("orders", Codec.text()).name("other").keyedBy(value -> "a"));
+        outbox.open(
+            messaging.publisher("orders", Codec.text()).name("other").keyedBy(value -> "a"));
     nack("a:placed"::equals);
     commit("a:placed");
     outbox.inTransaction(connection -> cancellations.publish("cancelled"));
@@ -74,7 +75,8 @@ abstract class RelayContract extends OutboxFixture {
         connection -> orders.publish("customer:private", message -> message.messageId("e-17")));
     commit("customer:later", "b:1", "no key, private", "no key");
 
-    eventually().until(() -> metric("floatvalve.outbox.failing") == 2 && arrived("orders").size() == 2);
+    eventually()
+        .until(() -> metric("floatvalve.outbox.failing") == 2 && arrived("orders").size() == 2);
     eventually().until(() -> database.count("floatvalve_outbox where attempts >= 2") == 2);
     assertThat(arrived("orders")).containsExactly("b:1", "no key");
     assertThat(messaging.health().status()).isEqualTo(Health.Status.DEGRADED);
@@ -109,7 +111,8 @@ abstract class RelayContract extends OutboxFixture {
     AtomicInteger tries = new AtomicInteger();
     List<Reason> reasons = List.of(Reason.CONNECTION_LOST, Reason.TIMEOUT, Reason.NO_CONNECTION);
     messaging.outcomes(
-        message -> new PublishOutcome.NotSent(message, reasons.get(tries.getAndIncrement() % 3), ""));
+        message ->
+            new PublishOutcome.NotSent(message, reasons.get(tries.getAndIncrement() % 3), ""));
     commit("a:1", "b:1");
 
     eventually().until(() -> tries.get() > 6);
@@ -142,7 +145,9 @@ abstract class RelayContract extends OutboxFixture {
 
     awaitEmptyTable();
     assertThat(arrived("orders").indexOf("c:0")).isLessThan(500);
-    assertThat(arrived("orders")).filteredOn(value -> value.startsWith("b")).isEqualTo(numbered("b", 1_500));
+    assertThat(arrived("orders"))
+        .filteredOn(value -> value.startsWith("b"))
+        .isEqualTo(numbered("b", 1_500));
   }
 
   @Test
@@ -158,7 +163,8 @@ abstract class RelayContract extends OutboxFixture {
 
   @Test
   void largeRows_keepTheirPlace_andAreReadSingly() throws Exception {
-    List<String> values = List.of("a:1", "a:" + "x".repeat(1 << 20), "a:3", "a:" + "y".repeat(9_000));
+    List<String> values =
+        List.of("a:1", "a:" + "x".repeat(1 << 20), "a:3", "a:" + "y".repeat(9_000));
 
     commit(values);
 
@@ -350,7 +356,8 @@ abstract class RelayContract extends OutboxFixture {
 
   @Test
   void reset_emptiesTheTables() throws Exception {
-    var unused = messaging.consumer("orders", Codec.text()).start(outbox.inbox((delivery, c) -> {}));
+    var unused =
+        messaging.consumer("orders", Codec.text()).start(outbox.inbox((delivery, c) -> {}));
     nack("bad:1"::equals);
     commit("bad:1", "good:1");
     messaging.awaitIdle();

@@ -26,26 +26,37 @@ final class StoredFormatTest extends OutboxFixture {
     outbox.inTransaction(
         connection -> bytes.publish(new byte[] {'p'}, m -> m.messageId("1").header("n", 7L)));
 
-    assertThat(database.column("select destination from floatvalve_outbox")).containsExactly("queue(orders)");
+    assertThat(database.column("select destination from floatvalve_outbox"))
+        .containsExactly("queue(orders)");
     assertThat(database.column("select rawtohex(message) from floatvalve_outbox"))
         .containsExactly(
-            "01" + "4d00000002" + "53000000026964" + "530000000131" // version 1, {id: "1",
-                + "530000000768656164657273" + "4d00000001" + "53000000016e" + "6c0000000137" // headers: {n: 7L}}
+            "01"
+                + "4d00000002"
+                + "53000000026964"
+                + "530000000131" // version 1, {id: "1",
+                + "530000000768656164657273"
+                + "4d00000001"
+                + "53000000016e"
+                + "6c0000000137" // headers: {n: 7L}}
                 + "70");
     nack(value -> false);
     messaging.awaitIdle();
-    assertThat(database.column("select rawtohex(id) from floatvalve_inbox")).containsExactly("a63c990530e8c10953fae8aa874a783a");
-    assertThat(database.column("select content from floatvalve_inbox")).containsExactly("1481096887605153049");
+    assertThat(database.column("select rawtohex(id) from floatvalve_inbox"))
+        .containsExactly("a63c990530e8c10953fae8aa874a783a");
+    assertThat(database.column("select content from floatvalve_inbox"))
+        .containsExactly("1481096887605153049");
   }
 
   @Test
   void otherDatabase_isRefusedByName() {
-    DatabaseMetaData about = TestDatabase.proxy(DatabaseMetaData.class, (self, method, arguments) -> "Oracle");
+    DatabaseMetaData about =
+        TestDatabase.proxy(DatabaseMetaData.class, (self, method, arguments) -> "Oracle");
     Connection connection =
         TestDatabase.proxy(
             Connection.class,
             (self, method, arguments) -> method.getName().equals("getMetaData") ? about : true);
-    DataSource oracle = TestDatabase.proxy(DataSource.class, (self, method, arguments) -> connection);
+    DataSource oracle =
+        TestDatabase.proxy(DataSource.class, (self, method, arguments) -> connection);
 
     assertThatThrownBy(() -> Outbox.create(oracle, messaging))
         .isInstanceOf(MessagingException.class)

@@ -1,11 +1,11 @@
 package io.floatvalve.spring;
 
-import io.floatvalve.OutboxInterceptor;
 import static org.springframework.beans.factory.BeanFactoryUtils.beanNamesForTypeIncludingAncestors;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
+import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.micrometer.ObservationInterceptor;
 import io.micrometer.observation.ObservationRegistry;

@@ -1,7 +1,7 @@
 package io.floatvalve.test;
 
-import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.Message;
+import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Confirmed;
 import io.floatvalve.PublishOutcome.Kind;

@@ -1,11 +1,11 @@
 package io.floatvalve.test;
 
 import io.floatvalve.internal.Extension;
-import java.util.List;
 import io.floatvalve.internal.consume.ConsumerTestControl;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.publish.Publishers;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
@@ -30,7 +30,8 @@ final class IdleWait {
   private int roundsWithoutAttempt;
   private long givenUp;
 
-  IdleWait(MemoryBroker broker, Consumers consumers, Publishers publishers, List<Extension> extensions) {
+  IdleWait(
+      MemoryBroker broker, Consumers consumers, Publishers publishers, List<Extension> extensions) {
     this.broker = broker;
     this.consumers = consumers;
     this.publishers = publishers;

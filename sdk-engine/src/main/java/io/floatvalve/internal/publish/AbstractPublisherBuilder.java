@@ -1,6 +1,5 @@
 package io.floatvalve.internal.publish;
 
-import java.util.function.Function;
 import static io.floatvalve.internal.base.Bounds.within;
 
 import io.floatvalve.Codec;
@@ -20,6 +19,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**

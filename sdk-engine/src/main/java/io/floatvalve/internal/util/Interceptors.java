@@ -1,10 +1,9 @@
 package io.floatvalve.internal.util;
 
-import java.util.stream.Stream;
-import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.Delivery;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
+import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.PublishOutcome;
 import java.util.List;
 import java.util.Objects;
@@ -12,6 +11,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Combines the application's interceptors into one, in which each wraps the next. */
@@ -29,7 +29,9 @@ public final class Interceptors {
   /** Returns what runs when an outbox stores a message: see {@link OutboxInterceptor}. */
   public static @Nullable Interceptor forStoring(@Nullable Interceptor all) {
     return compose(
-        parts(all).map(each -> each instanceof OutboxInterceptor it ? new Storing(it) : each).toList());
+        parts(all)
+            .map(each -> each instanceof OutboxInterceptor it ? new Storing(it) : each)
+            .toList());
   }
 
   /** Returns what runs when the relay of an outbox publishes a message. */

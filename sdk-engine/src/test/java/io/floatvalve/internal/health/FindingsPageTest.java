@@ -41,7 +41,7 @@ final class FindingsPageTest {
   private static Set<String> codesInSource() throws IOException {
     Set<String> codes = new TreeSet<>();
     for (String module :
-        List.of("sdk-api", "sdk-engine", "sdk-rabbit", "sdk-pulsar", "sdk-spring")) {
+        List.of("sdk-api", "sdk-engine", "sdk-rabbit", "sdk-pulsar", "sdk-jdbc", "sdk-spring")) {
       try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
         for (Path file : files.filter(each -> each.toString().endsWith(".java")).toList()) {
           IN_SOURCE

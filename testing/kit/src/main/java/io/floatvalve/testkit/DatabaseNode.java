@@ -1,6 +1,5 @@
 package io.floatvalve.testkit;
 
-import java.util.Locale;
 import static io.floatvalve.testkit.Eventually.eventually;
 
 import java.io.IOException;
@@ -12,6 +11,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
@@ -62,7 +62,12 @@ public final class DatabaseNode implements AutoCloseable {
 
   /** Returns the JDBC URL of a database on this server. The user {@code root} has no password. */
   public String url(String database) {
-    return "jdbc:" + product.name().toLowerCase(Locale.ROOT) + "://127.0.0.1:" + port + "/" + database;
+    return "jdbc:"
+        + product.name().toLowerCase(Locale.ROOT)
+        + "://127.0.0.1:"
+        + port
+        + "/"
+        + database;
   }
 
   /** Connects as the administrator. */

@@ -154,7 +154,9 @@ public final class Monitor implements Runnable {
     relay.keepAdopted(keep);
   }
 
-  /** Deletes for at most a second, so that the backlog is still read, and goes on at the next tick. */
+  /**
+   * Deletes for at most a second, so that the backlog is still read, and goes on at the next tick.
+   */
   private void expire() throws SQLException {
     long start = System.nanoTime();
     nextExpiryNanos = start + EXPIRY_INTERVAL_NANOS;

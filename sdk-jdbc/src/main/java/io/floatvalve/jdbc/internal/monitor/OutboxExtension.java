@@ -81,10 +81,12 @@ public final class OutboxExtension implements Extension {
           String[] tags = {"destination", destination};
           list.gauge("floatvalve.outbox.rows", known * backlog.rows(), tags);
           list.gauge("floatvalve.outbox.failing", known * backlog.failedRows(), tags);
-          list.gauge("floatvalve.outbox.oldest.seconds", known * backlog.oldest().toMillis() / 1e3, tags);
+          list.gauge(
+              "floatvalve.outbox.oldest.seconds", known * backlog.oldest().toMillis() / 1e3, tags);
         });
     duplicates.forEach(
-        (consumer, count) -> list.counter("floatvalve.inbox.duplicates", count, "consumer", consumer));
+        (consumer, count) ->
+            list.counter("floatvalve.inbox.duplicates", count, "consumer", consumer));
   }
 
   /** A tenth of the time is kept for deleting the last rows and giving up the leases. */
@@ -108,7 +110,8 @@ public final class OutboxExtension implements Extension {
     var unused = stopped.copy().completeOnTimeout(null, left, TimeUnit.NANOSECONDS).join();
     relay.closePublishers();
     if (!sent) {
-      LOG.info("The outbox is closed, and may still have rows. Another instance or the next start sends them");
+      LOG.info(
+          "The outbox is closed, and may still have rows. Another instance or the next start sends them");
     }
     closed.complete(sent);
     return sent;
@@ -158,7 +161,8 @@ public final class OutboxExtension implements Extension {
       return closing.get() || inBackground(statements, TEST_WAIT_NANOS).join();
     } catch (CompletionException e) {
       Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-      throw new MessagingException("The outbox cannot use its database: " + Sql.describe(cause), cause);
+      throw new MessagingException(
+          "The outbox cannot use its database: " + Sql.describe(cause), cause);
     }
   }
 

@@ -94,7 +94,9 @@ final class Attempts {
     Map<String, List<Row>> marked = new TreeMap<>();
     for (Result each : failed) {
       if (!SILENCE.contains(each.reason) || (connected && each.number < latestConfirmed)) {
-        marked.computeIfAbsent(String.valueOf(each.error), error -> new ArrayList<>()).add(each.row);
+        marked
+            .computeIfAbsent(String.valueOf(each.error), error -> new ArrayList<>())
+            .add(each.row);
       }
     }
     for (Map.Entry<String, List<Row>> each : marked.entrySet()) {

@@ -15,8 +15,10 @@ public final class FailureAdvice {
           "Create the queue, binding or topic. If an event may have no receiver, publish it with"
               + " broadcastPublisher, and delete these rows.";
       case "REFUSED" -> "The broker has rejected them. Check whether a queue is full.";
-      case "TOO_LARGE", "INVALID" -> "The broker will never accept them as they are. Change its limit, or delete these rows.";
-      case UNREADABLE -> "A later version has written them, or they are damaged. Upgrade, or delete these rows.";
+      case "TOO_LARGE", "INVALID" ->
+          "The broker will never accept them as they are. Change its limit, or delete these rows.";
+      case UNREADABLE ->
+          "A later version has written them, or they are damaged. Upgrade, or delete these rows.";
       case NEEDS_PUBLISHER ->
           "Their publisher has used configureProducer, perhaps to encrypt them. Run an instance"
               + " that opens such a publisher for this destination.";

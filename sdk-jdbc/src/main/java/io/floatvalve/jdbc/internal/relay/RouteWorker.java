@@ -140,7 +140,8 @@ public final class RouteWorker {
     }
     try {
       context.threads().execute(this::run);
-    } catch (OutOfMemoryError e) { // the process cannot have more threads; the next poll tries again
+    } catch (
+        OutOfMemoryError e) { // the process cannot have more threads; the next poll tries again
       woken.set(false);
       running.set(false);
     }
@@ -254,13 +255,16 @@ public final class RouteWorker {
         }
       }
     }
-    return !ready.isEmpty() || freed ? Progress.UNFINISHED : confirmed ? Progress.SOME : Progress.NONE;
+    return !ready.isEmpty() || freed
+        ? Progress.UNFINISHED
+        : confirmed ? Progress.SOME : Progress.NONE;
   }
 
   /** Blocks at the publisher's {@code memoryLimit}, which so bounds the heap for large rows. */
   private void publish(Row row) throws SQLException {
     byte[] small = row.takeMessage();
-    byte[] bytes = small != null ? small : context.withPermit(() -> context.table().largeMessage(row));
+    byte[] bytes =
+        small != null ? small : context.withPermit(() -> context.table().largeMessage(row));
     long number = attempts.begin(row);
     if (bytes == null) { // another relay has sent it, or an operator has deleted it
       report(new Result(row, 0, null, null));

@@ -51,8 +51,10 @@ public final class InboxTable {
     List<Entry> sorted = entries.stream().sorted((a, b) -> a.id.compareTo(b.id)).toList();
     for (int from = 0; from < sorted.size(); from += ROWS_PER_STATEMENT) {
       List<Entry> some = sorted.subList(from, Math.min(sorted.size(), from + ROWS_PER_STATEMENT));
-      String rows = table() + " (id, content, attempt, expires) values " + Sql.repeat(values, some.size());
-      try (var statement = connection.prepareStatement(layout.dialect().insertUnlessPresent(rows))) {
+      String rows =
+          table() + " (id, content, attempt, expires) values " + Sql.repeat(values, some.size());
+      try (var statement =
+          connection.prepareStatement(layout.dialect().insertUnlessPresent(rows))) {
         int index = 0;
         for (Entry each : some) {
           statement.setBytes(++index, bytes(each.id));
@@ -76,7 +78,11 @@ public final class InboxTable {
   public Map<UUID, Long> contents(Connection connection, Collection<Entry> entries)
       throws SQLException {
     String sql =
-        "select id, content from " + table() + " where id in (" + Sql.repeat("?", entries.size()) + ")";
+        "select id, content from "
+            + table()
+            + " where id in ("
+            + Sql.repeat("?", entries.size())
+            + ")";
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       int index = 0;
       for (Entry each : entries) {

@@ -35,7 +35,8 @@ public final class OutboxTable {
 
   /** Returns the first fresh rows that are not held. Leaving out whole lanes keeps the order. */
   public List<Row> fresh(long route, Collection<Long> withoutLanes, int limit) throws SQLException {
-    String lanes = withoutLanes.isEmpty() ? "" : " and lane not in (" + Sql.list(withoutLanes) + ")";
+    String lanes =
+        withoutLanes.isEmpty() ? "" : " and lane not in (" + Sql.list(withoutLanes) + ")";
     return read(route, isFree() + lanes, limit);
   }
 
@@ -55,7 +56,8 @@ public final class OutboxTable {
   }
 
   private List<Row> read(long route, String condition, int limit) throws SQLException {
-    String columns = "id, lane, created, " + database.dialect().now + " - created, retry_at, message";
+    String columns =
+        "id, lane, created, " + database.dialect().now + " - created, retry_at, message";
     return database.query(
         select(columns, route, condition, limit),
         row ->
@@ -122,7 +124,10 @@ public final class OutboxTable {
   }
 
   private static String listed(List<Row> rows) {
-    return "id in (" + Sql.list(rows.stream().map(Row::id).toList()) + ") and " + notNewerThan(rows);
+    return "id in ("
+        + Sql.list(rows.stream().map(Row::id).toList())
+        + ") and "
+        + notNewerThan(rows);
   }
 
   /** With IN, InnoDB scans a small table, and waits for the rows of open transactions. */

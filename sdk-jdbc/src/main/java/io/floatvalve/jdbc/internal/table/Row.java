@@ -11,7 +11,13 @@ public final class Row {
   private final boolean hasFailed;
   private byte @Nullable [] message;
 
-  Row(long id, long lane, long created, long calledNanos, boolean hasFailed, byte @Nullable [] message) {
+  Row(
+      long id,
+      long lane,
+      long created,
+      long calledNanos,
+      boolean hasFailed,
+      byte @Nullable [] message) {
     this.id = id;
     this.lane = lane;
     this.created = created;

@@ -79,7 +79,8 @@ public final class Schema {
 
   private static List<String> statements(Dialect dialect) {
     try (InputStream script = Schema.class.getResourceAsStream("/" + dialect.script())) {
-      return List.of(new String(Objects.requireNonNull(script).readAllBytes(), UTF_8).strip().split(";"));
+      return List.of(
+          new String(Objects.requireNonNull(script).readAllBytes(), UTF_8).strip().split(";"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -29,15 +29,17 @@ final class GuardedConnection implements InvocationHandler {
 
   @Override
   @SuppressWarnings("ReferenceEquality") // a connection equals only itself
-  public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] arguments)
-      throws Throwable {
+  public @Nullable Object invoke(
+      Object proxy, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
     String name = method.getName();
     Object first = arguments == null ? null : arguments[0];
     if (name.equals("commit")
         || (name.equals("rollback") && first == null)
         || (name.equals("setAutoCommit") && Boolean.TRUE.equals(first))) {
       throw new SQLException(
-          "do not call " + name + " here: the outbox commits when your code returns, and rolls back if it throws",
+          "do not call "
+              + name
+              + " here: the outbox commits when your code returns, and rolls back if it throws",
           "2D000"); // invalid transaction termination
     }
     try {

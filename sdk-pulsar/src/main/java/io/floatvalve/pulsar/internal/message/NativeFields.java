@@ -1,7 +1,7 @@
 package io.floatvalve.pulsar.internal.message;
 
-import java.util.Map;
 import io.floatvalve.internal.spi.MessageAttachment;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

@@ -1,12 +1,16 @@
 package io.floatvalve.testkit.contract;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.contract.Waits.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.MessagingException;
+import io.floatvalve.Publisher;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.ObjectInputStream;
@@ -23,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -94,6 +99,36 @@ interface ContentContract {
         .header("list", List.of("a", 1, List.of(2L)))
         .header("map", Map.of("inner", Map.of("deep", false)))
         .build();
+  }
+
+  @Test
+  default void keyAndId_comeFromTheValue_unlessTheCallSetsThem(Fixture fixture) throws Exception {
+    Map<String, String> arrived = new ConcurrentHashMap<>();
+    var unused =
+        fixture
+            .consumer(Codec.text())
+            .start(
+                delivery ->
+                    arrived.put(
+                        delivery.value(),
+                        delivery.message().key() + " " + delivery.message().messageId()));
+    Publisher<byte[]> publisher =
+        fixture
+            .publisher()
+            .keyedBy(value -> value[0] == '-' ? null : "k" + (char) value[0])
+            .identifiedBy(value -> "i" + (char) value[1])
+            .open();
+
+    assertThatThrownBy(() -> publisher.publishAll(List.of(new byte[] {'x', '0'}, new byte[0])))
+        .isInstanceOf(MessagingException.class)
+        .hasMessageContaining("keyedBy");
+    publisher.publish(new byte[] {'a', '1'});
+    publisher.publishAsync(new byte[] {'b', '2'}, message -> message.key("own")).join();
+    publisher.publishAll(List.of(new byte[] {'c', '3'}, new byte[] {'-', '4'}));
+
+    eventually().until(() -> arrived.keySet().containsAll(List.of("a1", "b2", "c3", "-4")));
+    assertThat(arrived)
+        .isEqualTo(Map.of("a1", "ka i1", "b2", "own i2", "c3", "kc i3", "-4", "null i4"));
   }
 
   private static void assertSameContent(Message found, Message published) {
