@@ -69,7 +69,9 @@ class DocumentationTest {
       import java.net.http.HttpResponse;
       import java.nio.file.Path;
       import java.time.*;
+      import java.util.concurrent.LinkedBlockingQueue;
       import java.util.concurrent.RejectedExecutionException;
+      import java.util.concurrent.atomic.AtomicBoolean;
       import java.util.*;
       import java.util.regex.Pattern;
       import org.apache.pulsar.client.api.BatcherBuilder;

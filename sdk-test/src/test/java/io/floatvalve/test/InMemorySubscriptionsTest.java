@@ -2,6 +2,7 @@ package io.floatvalve.test;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
@@ -56,6 +57,43 @@ final class InMemorySubscriptionsTest {
     messaging.awaitIdle();
     assertThat(stored("orders")).isEmpty();
     assertThat(calls).hasSize(6).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void declaredSubscription_keepsWhatOthersHaveFinished_untilItsConsumerStarts() {
+    start("billing");
+    messaging.declareSubscription("orders", "shipping");
+    publish("a");
+    messaging.declareSubscription("orders", "shipping");
+    assertThat(calls).containsExactly("billing a");
+
+    start("shipping");
+    messaging.awaitIdle();
+
+    assertThat(calls).containsExactly("billing a", "shipping a");
+    assertThat(stored("orders")).isEmpty();
+  }
+
+  @Test
+  void topicWithoutASubscription_keepsItsMessagesForTheFirst() {
+    messaging.declareWithoutSubscription("orders");
+    publish("a");
+
+    start("billing");
+    messaging.awaitIdle();
+
+    assertThat(calls).containsExactly("billing a");
+    assertThat(stored("orders")).isEmpty();
+  }
+
+  @Test
+  void rabbitMq_rejectsTheDeclarationsOfPulsar() {
+    try (var rabbit = InMemoryRabbitMessaging.create()) {
+      assertThatThrownBy(() -> rabbit.declareSubscription("orders", "billing"))
+          .hasMessageContaining("need Pulsar");
+      assertThatThrownBy(() -> rabbit.declareWithoutSubscription("orders"))
+          .hasMessageContaining("need Pulsar");
+    }
   }
 
   @Test
