@@ -1,5 +1,6 @@
 package io.floatvalve.pulsar.internal.client;
 
+import io.floatvalve.internal.base.Daemons;
 import io.floatvalve.internal.spi.BrokerException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -8,6 +9,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -102,17 +105,48 @@ public final class ClientSettings {
     }
     NativeSettings.Values applied = custom.applyTo(b, this::setToken);
     setStatistics(b, statistics);
-    if (!sharesThreads()) {
-      timer.applyTo(b);
-    }
+    b.memoryLimit(0, SizeUnit.BYTES);
     try {
-      PulsarClient client = b.memoryLimit(0, SizeUnit.BYTES).build();
+      PulsarClient client = buildInDaemonThread(b, timer);
       startedPlugin = applied.find("authentication") instanceof Authentication set ? set : null;
       return client;
     } catch (IllegalStateException e) {
       // `build` fails, for example, if the process has no free file descriptors. A later attempt
       // can succeed.
       throw new PulsarClientException(e);
+    }
+  }
+
+  /**
+   * The threads of a client are daemons only if the thread that builds it is one. They must not
+   * keep the JVM running, because the engine does that while it has work.
+   */
+  private PulsarClient buildInDaemonThread(ClientBuilder b, SharedTimer timer)
+      throws PulsarClientException {
+    CompletableFuture<PulsarClient> built = new CompletableFuture<>();
+    Runnable build =
+        () -> {
+          try {
+            if (!sharesThreads()) {
+              timer.applyTo(b);
+            }
+            built.complete(b.build());
+          } catch (Throwable e) {
+            built.completeExceptionally(e);
+          }
+        };
+    Daemons.named("floatvalve-pulsar-build", build).start();
+    try {
+      return built.join(); // ignores interrupts, or nobody would close the client
+    } catch (CompletionException e) {
+      Throwable cause = ClientErrors.cause(e);
+      if (cause instanceof Error error) {
+        throw error;
+      }
+      if (cause instanceof RuntimeException unchecked) {
+        throw unchecked;
+      }
+      throw cause instanceof PulsarClientException known ? known : new PulsarClientException(cause);
     }
   }
 
