@@ -43,7 +43,7 @@ public final class TopicCheck {
     return mayHaveNamespace(client, topic)
         .thenCompose(
             hasNamespace ->
-                isFound(client, topic, false)
+                isFoundQuietly(client, topic)
                     .thenCompose(
                         found ->
                             found || hasNamespace
@@ -81,6 +81,17 @@ public final class TopicCheck {
   private static boolean isDenial(Throwable failure) {
     return kindOf(failure) != Kind.UNREACHABLE
         || ClientErrors.cause(failure) instanceof PulsarClientException.BrokerMetadataException;
+  }
+
+  /** Leaves all other failures to the usual lookup, which tries again and explains them. */
+  private CompletableFuture<Boolean> isFoundQuietly(PulsarClient client, String topic) {
+    return QuietLookup.send(client, TopicNames.full(topic))
+        .thenApply(partitions -> true)
+        .exceptionallyCompose(
+            failure ->
+                kindOf(failure) == Kind.NOT_FOUND
+                    ? completedFuture(false)
+                    : isFound(client, topic, false));
   }
 
   private CompletableFuture<Boolean> isFound(PulsarClient client, String topic, boolean create) {
