@@ -139,6 +139,7 @@ final class ExamplesTest {
         "rabbitmq.RabbitMessaging", "pulsar.PulsarMessaging",
         "RabbitMessaging.create(\"amqp://localhost\")",
             "PulsarMessaging.create(\"" + node.serviceUrl() + "\")",
+        "declare(\"orders\")", "declareSubscription(\"orders\", \"billing\")",
         ".deadLetter(", ".subscription(\"billing\").deadLetter(");
   }
 
