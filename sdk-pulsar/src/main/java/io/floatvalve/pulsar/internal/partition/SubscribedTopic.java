@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -42,6 +43,8 @@ public final class SubscribedTopic {
   private static final long LONGEST_RETRY_TOPIC_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(25);
   // Pulsar's client does not report why it cannot reconnect, but a lookup does.
   private static final long ASK_BROKER_AFTER_NANOS = TimeUnit.SECONDS.toNanos(2);
+  // A declaration of another service occupies the topic or the subscription for a moment.
+  private static final List<Long> PAUSES_FOR_DECLARATIONS_MILLIS = List.of(100L, 300L, 900L);
 
   private final String name;
   private final Subscription subscription;
@@ -96,7 +99,8 @@ public final class SubscribedTopic {
                 found ->
                     firstConsumer.isDone()
                         ? subscribe(found)
-                        : subscription.subscribeFirst(name, found, () -> subscribe(found)))
+                        : subscription.subscribeFirst(
+                            name, found, () -> subscribePatiently(found, 0)))
             .handle(
                 (nothing, error) -> {
                   endAttempt(error == null ? null : ClientErrors.cause(error));
@@ -112,6 +116,23 @@ public final class SubscribedTopic {
    */
   private boolean isRequired() {
     return !isRetryTopic || subscription.isShared();
+  }
+
+  /** The failure of the first attempt can end the start, so it must not be a matter of timing. */
+  private CompletableFuture<Void> subscribePatiently(List<String> found, int pauses) {
+    CompletableFuture<Void> subscribed = subscribe(found);
+    if (failuresInARow > 0 || pauses == PAUSES_FOR_DECLARATIONS_MILLIS.size()) {
+      return subscribed;
+    }
+    Executor later =
+        CompletableFuture.delayedExecutor(
+            PAUSES_FOR_DECLARATIONS_MILLIS.get(pauses), TimeUnit.MILLISECONDS, Runnable::run);
+    return subscribed.exceptionallyCompose(
+        error ->
+            ClientErrors.mayBeCausedByAnotherClient(ClientErrors.cause(error))
+                ? CompletableFuture.completedFuture(found)
+                    .thenComposeAsync(same -> subscribePatiently(same, pauses + 1), later)
+                : subscribed);
   }
 
   private CompletableFuture<Void> subscribe(List<String> found) {
