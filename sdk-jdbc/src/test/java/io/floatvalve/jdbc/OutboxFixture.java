@@ -43,7 +43,9 @@ abstract class OutboxFixture {
   @AfterEach
   void close() {
     messaging.close();
-    database.close();
+    if (database != null) { // the test is skipped if its server is missing
+      database.close();
+    }
   }
 
   OutboxPublisher<String> publisher(Outbox of, String queue) {

@@ -1,5 +1,8 @@
 package io.floatvalve.jdbc;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import java.util.Locale;
+import java.io.File;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.floatvalve.testkit.DatabaseNode;
@@ -62,6 +65,15 @@ final class TestDatabase implements AutoCloseable {
     if (product == null) {
       return "jdbc:h2:mem:" + name + ";LOCK_TIMEOUT=30000";
     }
+    String program =
+        switch (product) {
+          case POSTGRESQL -> "/usr/lib/postgresql";
+          case MARIADB -> "/usr/sbin/mariadbd";
+          case MYSQL -> System.getProperty("user.home") + "/.cache/floatvalve/mysql/ready";
+        };
+    assumeTrue(
+        new File(program).exists(),
+        "the database is missing: run testing/bin/install-" + product.name().toLowerCase(Locale.ROOT));
     DatabaseNode server = SERVERS.computeIfAbsent(product, TestDatabase::start);
     try (Connection admin = server.connect()) {
       execute(admin, "create schema " + name);
