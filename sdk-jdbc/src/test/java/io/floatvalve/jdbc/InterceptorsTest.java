@@ -66,7 +66,7 @@ final class InterceptorsTest {
 
       assertThat(received.get().headers()).containsEntry("tenant", "acme");
       assertThat(callers).containsExactly(Thread.currentThread());
-      eventually().until(() -> TELEMETRY.getSpans().size() == 3);
+      eventually().untilAsserted(() -> assertThat(TELEMETRY.getSpans()).hasSize(3));
       assertThat(TELEMETRY.getSpans())
           .allMatch(span -> span.getTraceId().equals(request.getSpanContext().getTraceId()))
           .extracting(SpanData::getName)

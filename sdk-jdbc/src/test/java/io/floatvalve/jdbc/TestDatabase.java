@@ -1,12 +1,12 @@
 package io.floatvalve.jdbc;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import java.util.Locale;
-import java.io.File;
+
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.floatvalve.testkit.DatabaseNode;
 import io.floatvalve.testkit.DatabaseProduct;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationHandler;
@@ -19,6 +19,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -73,7 +74,8 @@ final class TestDatabase implements AutoCloseable {
         };
     assumeTrue(
         new File(program).exists(),
-        "the database is missing: run testing/bin/install-" + product.name().toLowerCase(Locale.ROOT));
+        "the database is missing: run testing/bin/install-"
+            + product.name().toLowerCase(Locale.ROOT));
     DatabaseNode server = SERVERS.computeIfAbsent(product, TestDatabase::start);
     try (Connection admin = server.connect()) {
       execute(admin, "create schema " + name);

@@ -162,6 +162,10 @@ public final class Inbox<T> implements BatchHandler<T> {
     Map<UUID, Long> known = new HashMap<>();
     transactions.<RuntimeException>run(
         connection -> known.putAll(table.contents(connection, entries)));
+    if (known.isEmpty()) {
+      throw new SQLTransactionRollbackException(
+          "a row of the inbox has vanished, perhaps because it has just expired");
+    }
     known.forEach(
         (id, content) -> requireContent(Objects.requireNonNull(fresh.remove(id)), content));
   }

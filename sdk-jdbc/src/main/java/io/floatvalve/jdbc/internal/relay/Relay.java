@@ -30,7 +30,7 @@ public final class Relay {
   private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long MIN_POLL_NANOS = 50 * MILLI;
   private static final long MAX_POLL_NANOS = 250 * MILLI;
-  private static final long LEASE_INTERVAL_NANOS = 1_000 * MILLI;
+  private static final long LEASE_INTERVAL_NANOS = 1_250 * MILLI;
   private static final long LAST_OUTCOMES_NANOS = 2_000 * MILLI;
 
   private final RelayContext context;
