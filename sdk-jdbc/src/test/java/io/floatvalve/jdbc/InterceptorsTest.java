@@ -27,6 +27,13 @@ final class InterceptorsTest {
   @RegisterExtension
   static final OpenTelemetryExtension TELEMETRY = OpenTelemetryExtension.create();
 
+  /** The driver of MySQL adds the spans of other tests. */
+  private static List<SpanData> ownSpans() {
+    return TELEMETRY.getSpans().stream()
+        .filter(span -> span.getInstrumentationScopeInfo().getName().equals("io.floatvalve"))
+        .toList();
+  }
+
   @Test
   @SuppressWarnings("try") // a scope is only opened and closed
   void contextOfTheCall_reachesTheConsumer_inOneTraceThroughTheRelay(RabbitNode node)
@@ -66,8 +73,8 @@ final class InterceptorsTest {
 
       assertThat(received.get().headers()).containsEntry("tenant", "acme");
       assertThat(callers).containsExactly(Thread.currentThread());
-      eventually().untilAsserted(() -> assertThat(TELEMETRY.getSpans()).hasSize(3));
-      assertThat(TELEMETRY.getSpans())
+      eventually().untilAsserted(() -> assertThat(ownSpans()).hasSize(3));
+      assertThat(ownSpans())
           .allMatch(span -> span.getTraceId().equals(request.getSpanContext().getTraceId()))
           .extracting(SpanData::getName)
           .containsExactlyInAnyOrder("create " + queue, "publish " + queue, "process " + queue);
