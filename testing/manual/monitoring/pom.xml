@@ -39,6 +39,16 @@
     </dependency>
     <dependency>
       <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-jdbc</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.h2database</groupId>
+      <artifactId>h2</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-jackson</artifactId>
       <scope>test</scope>
     </dependency>

@@ -13,6 +13,7 @@ import io.floatvalve.Event;
 import io.floatvalve.Message;
 import io.floatvalve.Messaging;
 import io.floatvalve.PublishException;
+import io.floatvalve.jdbc.Outbox;
 import io.floatvalve.micrometer.ObservationInterceptor;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -36,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -218,6 +220,34 @@ final class ObservationTest {
                           "messaging.system",
                           "messaging.operation.name",
                           "messaging.operation.type"));
+    }
+
+    @Test
+    void outbox_continuesTheTraceOfTheRequest_inTheRelayAndTheHandler() throws Exception {
+      String queue = declareQueue(messaging);
+      var database = new JdbcDataSource();
+      database.setURL("jdbc:h2:mem:" + queue + ";DB_CLOSE_DELAY=-1");
+      Outbox.createTables(database);
+      var traceId = new CompletableFuture<String>();
+      messaging.consumer(queue).start(delivery -> traceId.complete(MDC.get("traceId")));
+
+      try (Outbox outbox = Outbox.create(database, messaging)) {
+        var orders = outbox.open(messaging.publisher(queue, Codec.text()));
+        Observation.createNotStarted("request", context.getBean(ObservationRegistry.class))
+            .observeChecked(() -> outbox.inTransaction(each -> orders.publish(each, "a")));
+        assertThat(traceId).succeedsWithin(LIMIT);
+      }
+
+      List<MutableSpan> spans = context.getBean(BraveSpans.class).ended;
+      eventually().atMost(LIMIT).until(() -> spans.size() == 4);
+      Map<String, String> names =
+          spans.stream().collect(Collectors.toMap(MutableSpan::id, MutableSpan::name));
+      assertThat(spans).extracting(MutableSpan::traceId).containsOnly(traceId.join());
+      assertThat(spans)
+          .extracting(each -> names.get(each.parentId()) + " > " + each.name())
+          .map(each -> each.replace(" " + queue, ""))
+          .containsExactlyInAnyOrder(
+              "null > request", "request > create", "create > publish", "create > process");
     }
 
     @Test
