@@ -197,9 +197,11 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
       extensions.remove(extension);
       throw new MessagingException(broker.describe() + ": this Messaging is closed", null);
     }
+    findingSources.addOutbox(extension, extension::findingCodes);
   }
 
   public void removeExtension(Extension extension) {
+    findingSources.remove(extension);
     extensions.remove(extension);
   }
 
@@ -281,12 +283,8 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   }
 
   private List<String> ownFindingCodes() {
-    return Stream.concat(
-            Stream.concat(problems.values().stream(), limitations.values().stream())
-                .map(Health.Finding::code),
-            extensions.stream()
-                .flatMap(each -> each.explain().findings().stream())
-                .map(Finding::code))
+    return Stream.concat(problems.values().stream(), limitations.values().stream())
+        .map(Health.Finding::code)
         .toList();
   }
 

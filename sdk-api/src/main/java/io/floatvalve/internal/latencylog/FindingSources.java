@@ -15,6 +15,8 @@ public final class FindingSources {
   private record Source(String label, Supplier<List<String>> codes) {}
 
   private final Map<Object, Source> open = new ConcurrentHashMap<>();
+  private final Map<Object, Supplier<Map<String, Set<String>>>> outboxes =
+      new ConcurrentHashMap<>();
 
   /** {@code ofMessaging} returns the codes that concern no single publisher or consumer. */
   public FindingSources(Supplier<List<String>> ofMessaging) {
@@ -22,7 +24,16 @@ public final class FindingSources {
   }
 
   public void addPublisher(Object owner, String name, Supplier<List<String>> codes) {
-    open.put(owner, new Source("publisher=" + LogLines.nameInTags(name), codes));
+    open.put(owner, new Source(publisher(name), codes));
+  }
+
+  /** {@code codes} returns those of each destination, by the name of its publisher. */
+  public void addOutbox(Object owner, Supplier<Map<String, Set<String>>> codes) {
+    outboxes.put(owner, codes);
+  }
+
+  private static String publisher(String name) {
+    return "publisher=" + LogLines.nameInTags(name);
   }
 
   public void addConsumer(Object owner, String name, Supplier<List<String>> codes) {
@@ -31,6 +42,7 @@ public final class FindingSources {
 
   public void remove(Object owner) {
     open.remove(owner);
+    outboxes.remove(owner);
   }
 
   /** Returns texts such as {@code handlers-busy consumer=billing}. */
@@ -38,6 +50,12 @@ public final class FindingSources {
     Set<String> findings = new TreeSet<>();
     for (Source source : open.values()) {
       source.codes.get().forEach(code -> findings.add(code + " " + source.label));
+    }
+    for (var outbox : outboxes.values()) {
+      outbox
+          .get()
+          .forEach(
+              (name, codes) -> codes.forEach(code -> findings.add(code + " " + publisher(name))));
     }
     return findings;
   }

@@ -11,13 +11,21 @@ import io.floatvalve.internal.outbox.StandaloneMessage;
 import io.floatvalve.internal.publish.message.PublisherSettings;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Publishes the messages that an outbox has stored for one destination. Thread-safe. */
 public final class RelayPublisher {
+  /** Less than half of the shortest wait that is an incident in a latency report. */
+  private static final long LONG_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** A latency log looks for findings twice in this time. */
+  private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(4);
+
   private final PublisherEngine engine;
   private final OutboxSupport support;
   private final Publisher<byte[]> publisher;
+  private volatile long lateMessageNanos = System.nanoTime() - RECENT_NANOS;
 
   RelayPublisher(PublisherEngine engine, OutboxSupport support, @Nullable Interceptor interceptor) {
     this.engine = engine;
@@ -35,8 +43,22 @@ public final class RelayPublisher {
    */
   public @Nullable CompletableFuture<PublishOutcome> publish(
       StandaloneMessage stored, long calledNanos) {
+    long now = System.nanoTime();
+    if (now - calledNanos >= LONG_WAIT_NANOS) {
+      lateMessageNanos = now;
+    }
     Message message = support.attach(stored);
     return message == null ? null : publisher.publishAsync(message, calledNanos);
+  }
+
+  /** Returns the name under which its latencies are logged. */
+  public String name() {
+    return settings().name();
+  }
+
+  /** Returns whether a recent message had waited in the outbox for seconds. */
+  public boolean hasRelayedLate() {
+    return System.nanoTime() - lateMessageNanos < RECENT_NANOS;
   }
 
   /** Returns whether the publisher is connected, and the broker does not block it. */

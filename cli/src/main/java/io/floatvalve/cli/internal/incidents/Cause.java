@@ -106,9 +106,7 @@ record Cause(Recording run, Stall stall, SeriesName stage, List<Step> slow) {
       boolean isBurst = run.timeline(confirm).isBurst(stall.span());
       return confirms(confirm, isBurst ? Cause::wasAsSlow : Cause::delayedTheQueue)
           .or(() -> isBurst ? Optional.empty() : missingConfirms(confirm))
-          .orElse(
-              unknown(
-                  "Look at what kept messages from being sent: a rate limit, a lost or blocked connection, or a broker that confirms fewer than you publish."));
+          .orElseGet(this::unknownOfPublisher);
     }
     return anyConfirms()
         .or(this::anyOutage)
@@ -125,6 +123,15 @@ record Cause(Recording run, Stall stall, SeriesName stage, List<Step> slow) {
             Kind.UNKNOWN,
             stage.stage().isEmpty() ? "" : "the stage " + stage.shortLabel() + " was slow")
         .advising(advice);
+  }
+
+  private Incident unknownOfPublisher() {
+    return stage.is(Stage.PUBLISH) && OutboxIncidents.heldMessages(run, stage, stall.span())
+        ? incident(Kind.UNKNOWN, "the wait was in the outbox")
+            .advising(
+                "A short wait in the outbox is normal when another instance takes over, and after a burst or a long transaction. Otherwise, look for a slow database or an exhausted connection pool.")
+        : unknown(
+            "Look at what kept messages from being sent: a rate limit, a lost or blocked connection, or a broker that confirms fewer than you publish.");
   }
 
   private Optional<Incident> anyConfirms() {
@@ -164,11 +171,15 @@ record Cause(Recording run, Stall stall, SeriesName stage, List<Step> slow) {
         : Optional.empty();
   }
 
-  /** A confirm that comes after its timeout, or never, leaves no latency. */
+  /**
+   * A confirm that comes after its timeout, or never, leaves no latency. But the broker cannot
+   * confirm what is still in an outbox, so there only findings show an outage.
+   */
   private Optional<Incident> missingConfirms(SeriesName confirm) {
     // It must be all steps: the first one of a burst also follows a time without confirms.
     return run.timeline(confirm).gaps(run.span().end()).stream()
         .filter(gap -> !slow.isEmpty() && slow.stream().allMatch(step -> step.waitedMostlyIn(gap)))
+        .filter(gap -> !OutboxIncidents.heldMessages(run, confirm, gap))
         .findFirst()
         .map(
             gap ->

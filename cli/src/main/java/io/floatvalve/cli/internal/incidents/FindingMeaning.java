@@ -73,7 +73,23 @@ public enum FindingMeaning {
   HANDLER_SLOW(
       Effect.DELAYS,
       "a call of the handler hung, or took much longer than usual",
-      "Look at what the handler waits for, such as a database or a lock. A handlerTimeout ends calls that hang.");
+      "Look at what the handler waits for, such as a database or a lock. A handlerTimeout ends calls that hang."),
+  OUTBOX_DATABASE(
+      Effect.DELAYS,
+      "the outbox could not use its database",
+      "Look in the application's log for the error, and at the database and its connection pool. The outbox keeps its rows, and sends them afterwards."),
+  OUTBOX_FAILING(
+      Effect.DELAYS,
+      "rows of the outbox could not be published, and held back their keys",
+      "Look for the reason in the application's log, or in the column error of floatvalve_outbox: a queue or binding may be missing, or a queue full. The outbox keeps trying, so do not publish the messages again."),
+  OUTBOX_BEHIND(
+      Effect.DELAYS,
+      "the outbox had a backlog",
+      "Look for a large import, a key that has most of the messages, a rateLimit, or a slow database. One key moves one message for each round trip. If nothing was confirmed, check that the destination exists."),
+  OUTBOX_NOT_RELAYED(
+      Effect.DELAYS,
+      "rows of the outbox were for another broker, and no instance relayed them",
+      "Run an instance for that broker, or delete these rows. health() names the broker.");
 
   enum Effect {
     /** Messages cannot pass, so they leave no latencies until it ends. */

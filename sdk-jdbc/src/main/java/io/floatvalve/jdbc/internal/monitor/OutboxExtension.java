@@ -6,15 +6,18 @@ import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.metrics.MetricList;
 import io.floatvalve.jdbc.internal.inbox.Duplicates;
 import io.floatvalve.jdbc.internal.relay.Relay;
+import io.floatvalve.jdbc.internal.relay.RouteWorker;
 import io.floatvalve.jdbc.internal.table.Backlog;
 import io.floatvalve.jdbc.internal.table.InboxTable;
 import io.floatvalve.jdbc.internal.table.OutboxTable;
 import io.floatvalve.jdbc.internal.table.Route;
 import io.floatvalve.jdbc.internal.table.Sql;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -65,6 +68,24 @@ public final class OutboxExtension implements Extension {
   @Override
   public Explanation explain() {
     return monitor.status().explain();
+  }
+
+  /**
+   * Only a log has {@code outbox-waited}. It marks waits that are no trouble, such as a takeover,
+   * because the report would take their time without confirms for an outage of the broker.
+   */
+  @Override
+  public Map<String, Set<String>> findingCodes() {
+    Collection<RouteWorker> workers = relay.workers();
+    Map<Long, String> names = new HashMap<>();
+    workers.forEach(each -> names.put(each.route().id(), each.publisher().name()));
+    Map<String, Set<String>> codes = monitor.status().codes(names);
+    for (RouteWorker each : workers) {
+      if (each.publisher().hasRelayedLate()) {
+        codes.putIfAbsent(each.publisher().name(), Set.of("outbox-waited"));
+      }
+    }
+    return codes;
   }
 
   @Override

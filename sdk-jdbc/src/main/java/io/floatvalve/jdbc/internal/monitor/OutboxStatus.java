@@ -8,11 +8,18 @@ import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Fact;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.health.FlowState;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.jdbc.internal.relay.FailureAdvice;
 import io.floatvalve.jdbc.internal.table.Backlog;
+import io.floatvalve.jdbc.internal.table.Route;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -38,19 +45,45 @@ record OutboxStatus(List<RouteStatus> routes, @Nullable String databaseFailure, 
     }
     List<Finding> findings = new ArrayList<>();
     for (RouteStatus each : routes) {
-      Backlog backlog = each.backlog();
-      boolean late = backlog.oldest().compareTo(LATE) >= 0;
-      if (!each.ofThisBroker()) {
-        if (late && !each.leased()) {
-          findings.add(notRelayed(backlog));
-        }
-      } else if (!backlog.failed().isEmpty()) {
-        findings.add(failing(backlog));
-      } else if (late) {
-        findings.add(behind(each));
-      }
+      findingOf(each).ifPresent(findings::add);
     }
     return new Explanation("outbox", state(), findings, this::facts);
+  }
+
+  /**
+   * Returns the codes by the name of the publisher that they concern. A route without a relay in
+   * this instance has the name of its queue, exchange or topic.
+   *
+   * @param publishers the names of this instance's relays, by their route
+   */
+  Map<String, Set<String>> codes(Map<Long, String> publishers) {
+    Map<String, Set<String>> codes = new HashMap<>();
+    if (databaseFailure != null) {
+      publishers.values().forEach(name -> codes.put(name, Set.of("outbox-database")));
+      return codes;
+    }
+    for (RouteStatus each : routes) {
+      Route route = each.backlog().route();
+      String name =
+          publishers.getOrDefault(
+              route.id(), route.address().map(Address::name).orElse(route.destination()));
+      findingOf(each)
+          .ifPresent(
+              found -> codes.computeIfAbsent(name, any -> new HashSet<>()).add(found.code()));
+    }
+    return codes;
+  }
+
+  private static Optional<Finding> findingOf(RouteStatus route) {
+    Backlog backlog = route.backlog();
+    boolean late = backlog.oldest().compareTo(LATE) >= 0;
+    if (!route.ofThisBroker()) {
+      return late && !route.leased() ? Optional.of(notRelayed(backlog)) : Optional.empty();
+    }
+    if (!backlog.failed().isEmpty()) {
+      return Optional.of(failing(backlog));
+    }
+    return late ? Optional.of(behind(route)) : Optional.empty();
   }
 
   private List<RouteStatus> ofThisBroker() {

@@ -116,7 +116,7 @@ public final class Relay {
     return workers().stream().filter(RouteWorker::isLeading).count();
   }
 
-  private Collection<RouteWorker> workers() {
+  public Collection<RouteWorker> workers() {
     Map<Long, RouteWorker> all = new HashMap<>(adopted);
     all.putAll(own);
     return all.values();
