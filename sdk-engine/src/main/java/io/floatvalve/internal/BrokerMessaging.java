@@ -16,7 +16,6 @@ import io.floatvalve.internal.consume.diagnosis.ConsumerMetricsSource;
 import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.health.Explanation;
-import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.latency.LatencyView;
 import io.floatvalve.internal.latencylog.FindingSources;
 import io.floatvalve.internal.latencylog.LatencyLogger;

@@ -19,7 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
@@ -215,13 +215,20 @@ abstract class CallContract extends OutboxFixture {
   @Test
   void simultaneousStarts_allCreateTheTables() throws Exception {
     try (TestDatabase empty = new TestDatabase(product, config -> {})) {
-      CyclicBarrier together = new CyclicBarrier(8);
+      int instances = 8;
+      CountDownLatch together = new CountDownLatch(instances);
+      empty.hook =
+          sql -> {
+            if (sql.contains("create table")) {
+              together.countDown();
+              awaitAll(together);
+            }
+          };
       List<FutureTask<Integer>> starts = new ArrayList<>();
-      for (int i = 0; i < together.getParties(); i++) {
+      for (int i = 0; i < instances; i++) {
         starts.add(
             new FutureTask<>(
                 () -> {
-                  together.await();
                   Outbox.createTables(empty.watched);
                   return empty.count("floatvalve_outbox, floatvalve_inbox, floatvalve_lease");
                 }));
@@ -275,6 +282,14 @@ abstract class CallContract extends OutboxFixture {
       }
       assertThat(arrived("events")).containsExactly("committed");
       assertThat(odd.count("floatvalve_outbox")).isZero();
+    }
+  }
+
+  private static void awaitAll(CountDownLatch latch) throws SQLException {
+    try {
+      latch.await();
+    } catch (InterruptedException e) {
+      throw new SQLException(e);
     }
   }
 

@@ -41,18 +41,23 @@ public final class OutboxTable {
   }
 
   /**
-   * This is NOT EXISTS, in a form that always looks each row up in the index. And {@code <= 0},
-   * unlike {@code = 0}, leaves the planner no other index that has the order.
+   * Both forms look each row up in the index, whereas a plain NOT EXISTS can become a join of the
+   * whole table. And {@code <= 0}, unlike {@code = 0}, leaves no other index that has the order.
    */
   private String isFree() throws SQLException {
-    return "retry_at <= 0 and (select 1 from floatvalve_outbox f"
-        + database.dialect().using("floatvalve_outbox_held")
-        + " where f.lane = o.lane and f.retry_at > 0 limit 1) is null";
+    String failed =
+        "select 1 from floatvalve_outbox f"
+            + database.dialect().using("floatvalve_outbox_held")
+            + " where f.lane = o.lane and f.retry_at > 0";
+    return database.dialect() == Dialect.POSTGRESQL
+        ? "retry_at <= 0 and not exists (" + failed + " offset 0)"
+        : "retry_at <= 0 and (" + failed + " limit 1) is null";
   }
 
   /** Returns failed rows whose pause has ended. */
   public List<Row> retries(long route, int limit) throws SQLException {
-    return read(route, "retry_at > 0 and retry_at <= " + database.dialect().now, limit);
+    // With a plain 0, PostgreSQL may read and sort all of its index of failed rows.
+    return read(route, "retry_at > (select 0) and retry_at <= " + database.dialect().now, limit);
   }
 
   private List<Row> read(long route, String condition, int limit) throws SQLException {
@@ -70,16 +75,26 @@ public final class OutboxTable {
                 row.getBytes(6)));
   }
 
+  /**
+   * Selects the first rows in the order of the index. PostgreSQL would sort the whole backlog if it
+   * expects fewer rows than the limit, as it does until it has analysed a table that was empty. It
+   * prefers the index if it cannot see the limit. The outer limit keeps its estimate of the cost so
+   * low that it does not compile the query.
+   */
   private String select(String columns, long route, String condition, int limit)
       throws SQLException {
-    return "select %s from floatvalve_outbox o%s where route = %s and %s order by %sretry_at, id limit %s"
-        .formatted(
-            columns,
-            database.dialect().using(NEXT),
-            route,
-            condition,
-            database.dialect() == Dialect.H2 ? "route, " : "", // or H2 sorts all rows
-            limit);
+    String rows =
+        "floatvalve_outbox o%s where route = %s and %s"
+            .formatted(database.dialect().using(NEXT), route, condition);
+    String sorted =
+        switch (database.dialect()) {
+          case POSTGRESQL ->
+              "(select * from %s order by retry_at, id limit (select %s)) o order by retry_at, id"
+                  .formatted(rows, limit);
+          case MYSQL -> rows + " order by retry_at, id";
+          case H2 -> rows + " order by route, retry_at, id";
+        };
+    return "select " + columns + " from " + sorted + " limit " + limit;
   }
 
   /** Returns null if the row is gone. */
