@@ -1,0 +1,42 @@
+package io.floatvalve.benchmarks.outbox;
+
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/** A library with its settings. They run in this order. */
+enum Contestant {
+  FLOATVALVE,
+  GRUELBOX,
+  GRUELBOX_TUNED,
+  NAMASTACK,
+  NAMASTACK_TUNED,
+  MODULITH,
+  MODULITH_TUNED,
+  FLOATVALVE_AGAIN;
+
+  boolean isPeer() {
+    return this != FLOATVALVE && this != FLOATVALVE_AGAIN;
+  }
+
+  /** Returns false for the jars of another peer, which Spring Boot would start too. */
+  boolean needs(String jar) {
+    return Stream.of("/io/namastack/", "/org/springframework/modulith/")
+        .filter(jar::contains)
+        .allMatch(group -> group.contains(toString().replace("-tuned", "")));
+  }
+
+  Library start(Database database, Broker broker, String destination) throws Exception {
+    boolean tuned = name().endsWith("_TUNED");
+    return switch (this) {
+      case FLOATVALVE, FLOATVALVE_AGAIN -> new Floatvalve(database.pool(), broker, destination);
+      case GRUELBOX, GRUELBOX_TUNED -> new Gruelbox(database, broker.sender(destination), tuned);
+      case NAMASTACK, NAMASTACK_TUNED -> new Namastack(database, broker.sender(destination), tuned);
+      case MODULITH, MODULITH_TUNED -> new Modulith(database, broker.sender(destination), tuned);
+    };
+  }
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+}

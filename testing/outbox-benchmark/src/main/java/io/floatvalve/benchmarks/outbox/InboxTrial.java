@@ -1,0 +1,76 @@
+package io.floatvalve.benchmarks.outbox;
+
+import io.floatvalve.Codec;
+import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.Messaging;
+import io.floatvalve.Publisher;
+import io.floatvalve.jdbc.Outbox;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/** Drains a full queue through an inbox, whose handler inserts an order for each message. */
+final class InboxTrial {
+  private final Database database;
+  private final Broker broker;
+
+  InboxTrial(Database database, Broker broker) {
+    this.database = database;
+    this.broker = broker;
+  }
+
+  /** Returns the messages per second. */
+  double run(int messages, boolean batches) throws Exception {
+    Outbox.createTables(database.pool());
+    database.truncate("floatvalve_inbox");
+    database.truncate("orders");
+    String destination = broker.newDestination();
+    CountDownLatch left = new CountDownLatch(messages);
+    double seconds;
+    try (Messaging messaging = broker.newMessaging()) {
+      fill(messaging, destination, messages);
+      Outbox outbox = Outbox.create(database.pool(), messaging);
+      ConsumerBuilder<String> builder =
+          messaging.consumer(destination, Codec.text()).subscription(Broker.SUBSCRIPTION);
+      long start = System.nanoTime();
+      MessageConsumer consumer =
+          batches
+              ? builder.startBatch(
+                  100,
+                  Duration.ofMillis(20),
+                  outbox.batchInbox((batch, connection) -> book(connection, batch.size(), left)))
+              : builder.start(outbox.inbox((delivery, connection) -> book(connection, 1, left)));
+      left.await(2, TimeUnit.MINUTES);
+      seconds = Trials.secondsSince(start);
+      consumer.close();
+    }
+    int orders = database.count("orders");
+    if (orders != messages) {
+      throw new IllegalStateException(messages + " messages have led to " + orders + " orders");
+    }
+    return messages / seconds;
+  }
+
+  private static void fill(Messaging messaging, String destination, int messages) {
+    try (Publisher<String> publisher =
+        messaging
+            .publisher(destination, Codec.text())
+            .identifiedBy(text -> UUID.randomUUID().toString())
+            .open()) {
+      publisher.publishAll(Collections.nCopies(messages, Trials.padding(200)));
+    }
+  }
+
+  private static void book(Connection connection, int count, CountDownLatch left)
+      throws SQLException {
+    Library.insertOrders(connection, count);
+    for (int i = 0; i < count; i++) {
+      left.countDown();
+    }
+  }
+}
