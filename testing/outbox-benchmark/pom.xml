@@ -40,14 +40,15 @@
         <artifactId>hibernate-validator</artifactId>
         <version>6.2.1.Final</version>
       </dependency>
-      <dependency>
-        <groupId>jakarta.validation</groupId>
-        <artifactId>jakarta.validation-api</artifactId>
-        <version>2.0.2</version>
-      </dependency>
     </dependencies>
   </dependencyManagement>
   <dependencies>
+    <!-- It comes first, because Pulsar's client brings an older version under another name. -->
+    <dependency>
+      <groupId>jakarta.validation</groupId>
+      <artifactId>jakarta.validation-api</artifactId>
+      <version>2.0.2</version>
+    </dependency>
     <dependency>
       <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-jdbc</artifactId>

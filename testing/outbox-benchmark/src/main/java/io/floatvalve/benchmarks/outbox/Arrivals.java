@@ -19,6 +19,7 @@ final class Arrivals {
   private int reordered;
   private int duplicates;
   private int awaited;
+  private long firstNanos;
 
   long trial() {
     return trial;
@@ -43,6 +44,9 @@ final class Arrivals {
     }
     highest[key] = Math.max(highest[key], number);
     latencies.recordValue(now - Long.parseLong(fields[3]));
+    if (count == 0) {
+      firstNanos = now;
+    }
     if (++count == awaited) {
       notifyAll();
     }
@@ -55,6 +59,10 @@ final class Arrivals {
       NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
     }
     return count;
+  }
+
+  synchronized double millisUntilFirst(long startNanos) {
+    return count == 0 ? Double.POSITIVE_INFINITY : (firstNanos - startNanos) / 1e6;
   }
 
   synchronized int count() {

@@ -58,7 +58,8 @@ public final class Main implements Callable<Integer> {
   private boolean failed;
 
   public static void main(String[] args) {
-    System.exit(new CommandLine(new Main()).setCaseInsensitiveEnumValuesAllowed(true).execute(args));
+    System.exit(
+        new CommandLine(new Main()).setCaseInsensitiveEnumValuesAllowed(true).execute(args));
   }
 
   @Override
@@ -123,6 +124,8 @@ public final class Main implements Callable<Integer> {
             .classPath(classPath(contestant))
             .options("-Xms" + heap, "-Xmx" + heap, "-XX:+ExitOnOutOfMemoryError")
             .options("-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
+            // Spring Modulith logs an error for each event of a backlog.
+            .options("-Dorg.slf4j.simpleLogger.log.org.springframework.modulith.events.config=off")
             .start();
     CompletableFuture.delayedExecutor((long) (10 * Math.max(1, scale)), TimeUnit.MINUTES)
         .execute(process::destroyForcibly);

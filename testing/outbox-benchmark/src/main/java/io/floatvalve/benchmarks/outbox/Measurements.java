@@ -66,6 +66,7 @@ public final class Measurements {
     if (rows.contains(Row.BACKLOG)) {
       Trials.Drain drain = trials.backlog(scaled(10_000), 200, Math.max(2, 5 * scale));
       Figure.print("a backlog with 1,000 keys, messages per second", HIGHEST, drain.rate());
+      Figure.print("backlog, ms until the first arrival", drain.firstMillis());
       Figure.print("backlog, out of order", drain.reordered());
       Figure.print("backlog, duplicates", drain.duplicates());
       Figure.print("backlog, still waiting at the time limit", drain.missing());

@@ -81,6 +81,6 @@ final class Modulith implements Library {
     service
         .context()
         .getBean(IncompleteEventPublications.class)
-        .resubmitIncompletePublications(publication -> true);
+        .resubmitIncompletePublications(publication -> !held);
   }
 }

@@ -7,7 +7,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
 import io.floatvalve.Messaging;
-import io.floatvalve.rabbit.RabbitMessaging;
+import io.floatvalve.rabbitmq.RabbitMessaging;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Queue;

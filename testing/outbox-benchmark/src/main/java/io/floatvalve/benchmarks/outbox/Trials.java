@@ -14,8 +14,8 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 
 /**
- * Puts one library under load. Each trial starts with empty tables. Each key belongs to one
- * writer, so that the numbers of its messages are their order.
+ * Puts one library under load. Each trial starts with empty tables. Each key belongs to one writer,
+ * so that the numbers of its messages are their order.
  */
 final class Trials {
   private static final int WRITERS = 16;
@@ -24,7 +24,13 @@ final class Trials {
   private static final String SMALL = padding(200);
 
   /** The rate counts what has arrived within the time limit. */
-  record Drain(double seconds, double rate, int missing, int reordered, int duplicates) {}
+  record Drain(
+      double seconds,
+      double rate,
+      double firstMillis,
+      int missing,
+      int reordered,
+      int duplicates) {}
 
   record Load(double transactionRate, double arrivalRate, int committed, Arrivals arrivals) {}
 
@@ -40,11 +46,7 @@ final class Trials {
     this.database = database;
     this.library = library;
     broker.consume(destination, prefetch, payload -> arrivals.accept(payload));
-    // A peer may need a while until it has claimed its partitions.
-    library.commit(List.of(Event.of(arrivals.trial(), 0, 0, SMALL)));
-    if (arrivals.await(1, after(30)) == 0) {
-      throw new IllegalStateException("The first message has not arrived within 30 s");
-    }
+    awaitRelay();
   }
 
   /** Stores a backlog, and measures from the start of the relay to the last arrival. */
@@ -73,17 +75,29 @@ final class Trials {
     }
     long start = System.nanoTime();
     long deadline = after(limitSeconds);
-    library.release();
+    Future<?> released = threads.submit(library::release); // a peer can take longer than the limit
     int arrived = arrivals.await(rows, deadline);
     double seconds = secondsSince(start);
-    return new Drain(
-        seconds, arrived / seconds, rows - arrived, arrivals.reordered(), arrivals.duplicates());
+    Drain drain =
+        new Drain(
+            seconds,
+            arrived / seconds,
+            arrivals.millisUntilFirst(start),
+            rows - arrived,
+            arrivals.reordered(),
+            arrivals.duplicates());
+    if (arrived < rows) {
+      reset();
+    }
+    released.get();
+    return drain;
   }
 
   /** Lets the writers commit one message at a time, as fast as they can. */
   Load writers(double seconds) throws Exception {
     reset();
     library.release();
+    awaitRelay();
     long start = System.nanoTime();
     long end = after(seconds);
     int committed =
@@ -104,6 +118,7 @@ final class Trials {
   Latency latency(double seconds) throws Exception {
     reset();
     library.release();
+    awaitRelay();
     Random random = new Random(1);
     long end = after(seconds);
     int sent = 0;
@@ -117,6 +132,15 @@ final class Trials {
 
   private void commitOne(int number) throws SQLException {
     library.commit(List.of(Event.of(arrivals.trial(), number % Arrivals.MAX_KEYS, number, SMALL)));
+  }
+
+  /** A relay may need a while until it has its connection, lease or partitions. */
+  private void awaitRelay() throws SQLException, InterruptedException {
+    commitOne(0);
+    if (arrivals.await(1, after(30)) == 0) {
+      throw new IllegalStateException("The first message has not arrived within 30 s");
+    }
+    arrivals = new Arrivals();
   }
 
   private void reset() throws SQLException {
