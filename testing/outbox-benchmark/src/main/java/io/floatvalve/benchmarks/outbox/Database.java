@@ -11,10 +11,14 @@ import javax.sql.DataSource;
 final class Database {
   private final HikariDataSource pool = new HikariDataSource();
 
-  Database(String url) throws SQLException {
+  Database(String url, boolean forPeer) throws SQLException {
     pool.setJdbcUrl(url);
     pool.setUsername("root");
     pool.setMaximumPoolSize(36); // 16 writers and 16 relaying threads never wait for each other
+    if (forPeer && !isPostgres()) {
+      // With MariaDB's default, the writers of namastack-outbox deadlock.
+      pool.setTransactionIsolation("TRANSACTION_READ_COMMITTED");
+    }
     execute("create table orders (id serial primary key, amount integer)");
   }
 

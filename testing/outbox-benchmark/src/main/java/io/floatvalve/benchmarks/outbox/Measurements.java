@@ -21,7 +21,7 @@ public final class Measurements {
 
   private Measurements(String[] args) throws Exception {
     contestant = Contestant.valueOf(args[0]);
-    database = new Database(args[1]);
+    database = new Database(args[1], contestant.isPeer());
     broker =
         args[2].startsWith("pulsar:")
             ? new PulsarBroker(args[2])
