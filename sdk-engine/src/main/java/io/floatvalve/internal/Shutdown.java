@@ -84,6 +84,9 @@ final class Shutdown {
         consumers.giveUpHandlers();
       }
       publishers.requesters().forEach(each -> each.drain(deadline));
+      if (handled && !extensions.isEmpty()) {
+        consumers.closeWithin(timeUntil(deadline)); // a standby must not wait for an outbox
+      }
       boolean relayed = true;
       for (Extension each : extensions) {
         relayed &= each.closeWithin(timeUntil(deadline));

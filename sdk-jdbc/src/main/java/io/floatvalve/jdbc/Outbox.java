@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each instance of the application runs a relay, which moves the committed rows to the broker.
  * One instance at a time relays each destination. The outbox borrows up to four connections from
- * the pool, each for one statement, and holds none while it waits for the broker.
+ * the pool, each for a few statements, and holds none while it waits for the broker.
  *
  * @since 0.11.0
  */
@@ -71,7 +71,7 @@ public interface Outbox extends AutoCloseable {
    * Returns a publisher that stores its messages in this outbox. Pass a builder of this outbox's
    * {@code Messaging}, without calling its {@code open}.
    *
-   * <p>The relay has one connection to each destination, with the name, {@code timeout}, {@code
+   * <p>The relay has one publisher for each destination, with the name, {@code timeout}, {@code
    * rateLimit}, {@code maxInFlight}, {@code memoryLimit} and {@code configureProducer} of the first
    * publisher for it. The codec, the key, the routing key and the schema belong to each publisher.
    * No call waits for the broker and no message is given up, so {@code failFast}, {@code
@@ -120,10 +120,10 @@ public interface Outbox extends AutoCloseable {
       Function<Delivery<T>, @Nullable String> id, BatchInboxHandler<T> handler);
 
   /**
-   * Sends the rows that are due, for at most 25 seconds, and stops the relay. It waits neither for
-   * failing rows nor for a broker that is away. {@code Messaging.close} does this too, so call it
-   * only if the {@code DataSource} closes first. Publishers can still store messages afterwards,
-   * which another instance or the next start will send.
+   * Waits up to 25 seconds until the rows that this outbox has stored are sent, and stops the
+   * relay. It never waits for failing rows. {@code Messaging.close} does this too, so call it only
+   * if the {@code DataSource} closes first. Publishers can still store messages afterwards, which
+   * another instance or the next start will send.
    */
   @Override
   void close();

@@ -8,13 +8,14 @@ create table if not exists floatvalve_outbox (
   message_id varchar(255),
   created bigint not null,
   retry_at bigint default 0 not null,
+  held_lane bigint generated always as (case when retry_at <> 0 then lane end),
   attempts integer default 0 not null,
   error varchar(40),
   message varbinary,
   large_message blob
 );
 create index if not exists floatvalve_outbox_next on floatvalve_outbox (route, retry_at, id);
-create index if not exists floatvalve_outbox_held on floatvalve_outbox (lane, retry_at);
+create index if not exists floatvalve_outbox_held on floatvalve_outbox (held_lane, retry_at);
 
 create table if not exists floatvalve_inbox (
   id binary(16) primary key,

@@ -8,12 +8,13 @@ create table if not exists floatvalve_outbox (
   message_id varchar(255),
   created bigint not null,
   retry_at bigint default 0 not null,
+  held_lane bigint generated always as (case when retry_at <> 0 then lane end) stored,
   attempts integer default 0 not null,
   error varchar(40),
   message blob,
   large_message longblob,
   index floatvalve_outbox_next (route, retry_at, id),
-  index floatvalve_outbox_held (lane, retry_at)
+  index floatvalve_outbox_held (held_lane, retry_at)
 ) engine = InnoDB character set utf8mb4;
 
 create table if not exists floatvalve_inbox (

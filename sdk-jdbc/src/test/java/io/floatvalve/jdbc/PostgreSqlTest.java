@@ -2,9 +2,11 @@ package io.floatvalve.jdbc;
 
 import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.test.InMemoryMessaging;
 import io.floatvalve.testkit.DatabaseProduct;
+import java.sql.SQLException;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -35,6 +37,20 @@ final class PostgreSqlTest {
 
       eventually().until(() -> plans.stream().anyMatch(plan -> plan.contains("SubPlan")));
       assertThat(plans).noneMatch(plan -> plan.contains("Sort"));
+    }
+  }
+
+  @Test
+  void errorThatTheWorkHasCaught_failsInTransaction() throws Exception {
+    try (TestDatabase database = TestDatabase.withTables(DatabaseProduct.POSTGRESQL);
+        InMemoryMessaging messaging = InMemoryMessaging.create()) {
+      Outbox.Work<RuntimeException> swallows =
+          connection ->
+              assertThatThrownBy(() -> TestDatabase.execute(connection, "select 1 / 0"))
+                  .isInstanceOf(SQLException.class);
+      Outbox outbox = Outbox.create(database.pool, messaging);
+
+      assertThatThrownBy(() -> outbox.inTransaction(swallows)).hasMessageContaining("aborted");
     }
   }
 

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -187,6 +188,30 @@ final class RabbitOutboxTest {
       awaitRows(0);
       assertThat(take(queue)).containsExactly("before", "during", "later");
     }
+  }
+
+  @Test
+  void closeInAnOutage_releasesTheConsumers_andWaitsForTheBroker() throws Exception {
+    String queue = queue("q", Map.of());
+    String source = queue("in", Map.of());
+    var unused = messaging.consumer(source).start(delivery -> {});
+    String exchange = name + "-late";
+    channel.exchangeDeclare(exchange, "fanout");
+    var events = outbox.open(messaging.exchangePublisher(exchange, "", Codec.text()));
+    channel.exchangeDelete(exchange);
+    outbox.inTransaction(connection -> events.publish("closes the channel"));
+    eventually().until(() -> codes(messaging).contains("not-connected"));
+    outbox.inTransaction(connection -> events.publish("waits"));
+
+    var closed = CompletableFuture.supplyAsync(() -> messaging.close(Duration.ofMinutes(2)));
+
+    eventually().until(() -> channel.consumerCount(source) == 0);
+    assertThat(closed).isNotDone();
+    channel.queueBind(queue, name, "");
+    channel.exchangeDeclare(
+        exchange, "fanout", false, false, false, Map.of("alternate-exchange", name));
+    assertThat(closed.get()).isTrue();
+    assertThat(take(queue)).contains("waits");
   }
 
   @Test

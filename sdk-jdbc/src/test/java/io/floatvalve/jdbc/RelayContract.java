@@ -162,6 +162,37 @@ abstract class RelayContract extends OutboxFixture {
   }
 
   @Test
+  void rowsBehindALastingFailure_areParked_andReturnInTheirOrder() throws Exception {
+    nack("a:bad"::equals);
+    commit("a:bad");
+    commit(numbered("a", 2_300));
+    eventually().until(() -> database.count("floatvalve_outbox where error is not null") == 1);
+
+    database.execute("update floatvalve_outbox set attempts = 20 where error is not null");
+
+    eventually().until(() -> database.count("floatvalve_outbox where retry_at = 0") < 1_000);
+    commit("b:1");
+    eventually().until(() -> arrived("orders").equals(List.of("b:1")));
+    database.execute("delete from floatvalve_outbox where retry_at > 0");
+    awaitEmptyTable();
+    assertThat(arrived("orders").subList(1, 2_301)).isEqualTo(numbered("a", 2_300));
+  }
+
+  @Test
+  void close_doesNotWaitForTheRowsOfOthers() throws Exception {
+    messaging.outcomes(message -> new PublishOutcome.NotSent(message, Reason.CONNECTION_LOST, ""));
+    Outbox other = Outbox.create(database.pool, messaging);
+    other.close();
+    var ofOther = publisher(other, "orders");
+    other.inTransaction(connection -> ofOther.publish("a:1"));
+    eventually().until(() -> messaging.explain().contains("1 destination"));
+
+    assertThat(messaging.close(Duration.ofSeconds(20))).isTrue();
+
+    assertThat(database.count("floatvalve_outbox")).isEqualTo(1);
+  }
+
+  @Test
   void largeRows_keepTheirPlace_andAreReadSingly() throws Exception {
     List<String> values =
         List.of("a:1", "a:" + "x".repeat(1 << 20), "a:3", "a:" + "y".repeat(9_000));

@@ -131,7 +131,7 @@ public final class OutboxExtension implements Extension {
     var unused = stopped.copy().completeOnTimeout(null, left, TimeUnit.NANOSECONDS).join();
     relay.closePublishers();
     if (!sent) {
-      LOG.info(
+      LOG.warn(
           "The outbox is closed, and may still have rows. Another instance or the next start sends them");
     }
     closed.complete(sent);
@@ -139,7 +139,9 @@ public final class OutboxExtension implements Extension {
   }
 
   private boolean answersWithin(long nanos) {
-    return inBackground(() -> table.lastId() >= 0, nanos).exceptionally(error -> false).join();
+    return inBackground(() -> table.routes().isEmpty(), nanos)
+        .handle((empty, error) -> error == null)
+        .join();
   }
 
   @Override

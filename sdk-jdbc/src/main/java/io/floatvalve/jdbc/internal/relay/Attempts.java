@@ -93,7 +93,7 @@ final class Attempts {
     }
     Map<String, List<Row>> marked = new TreeMap<>();
     for (Result each : failed) {
-      if (!SILENCE.contains(each.reason) || (connected && each.number < latestConfirmed)) {
+      if (isToBeMarked(each, connected)) {
         marked
             .computeIfAbsent(String.valueOf(each.error), error -> new ArrayList<>())
             .add(each.row);
@@ -104,6 +104,14 @@ final class Attempts {
     }
     failed.clear();
     return marked;
+  }
+
+  private boolean isToBeMarked(Result failure, boolean connected) {
+    return !SILENCE.contains(failure.reason) || (connected && failure.number < latestConfirmed);
+  }
+
+  boolean hasRowsToMark(boolean connected) {
+    return failed.stream().anyMatch(each -> isToBeMarked(each, connected));
   }
 
   boolean hasResults() {

@@ -15,6 +15,8 @@ public final class FailureAdvice {
           "Create the queue, binding or topic. If an event may have no receiver, publish it with"
               + " broadcastPublisher, and delete these rows.";
       case "REFUSED" -> "The broker has rejected them. Check whether a queue is full.";
+      case "CHANNEL_CLOSED" ->
+          "The log has the broker's reason, such as a missing permission or its max_message_size.";
       case "TOO_LARGE", "INVALID" ->
           "The broker will never accept them as they are. Change its limit, or delete these rows.";
       case UNREADABLE ->

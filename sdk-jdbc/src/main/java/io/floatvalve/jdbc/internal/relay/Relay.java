@@ -6,7 +6,6 @@ import io.floatvalve.jdbc.internal.table.OutboxTable;
 import io.floatvalve.jdbc.internal.table.Route;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -179,25 +178,20 @@ public final class Relay {
   }
 
   /**
-   * Waits until the fresh rows that exist now are sent, by this instance or by another. Returns
-   * false at the deadline, or if such rows are left without a broker.
+   * Waits until the rows of this instance are sent, by itself or by another, or have failed.
+   * Returns false at the deadline.
    */
   public boolean awaitSent(long deadline) throws SQLException {
-    List<RouteWorker> left = new ArrayList<>(own.values());
-    long lastId = left.isEmpty() ? 0 : context.table().lastId();
-    boolean complete = true;
-    for (RouteWorker each : left) {
-      while ((each.isUsed() || each.isLeading())
-          && context.table().hasFresh(each.route().id(), lastId)) {
-        if (!each.publisher().canSend() || deadline - System.nanoTime() <= 0) {
-          complete = false;
-          break;
+    for (RouteWorker each : own.values()) {
+      while (each.hasOwnRowsDue()) {
+        if (deadline - System.nanoTime() <= 0) {
+          return false;
         }
         each.found();
         RelayContext.sleep(MIN_POLL_NANOS / 2);
       }
     }
-    return complete;
+    return true;
   }
 
   /** Returns whether no row of this instance's routes is due, and wakes the workers otherwise. */
@@ -206,8 +200,7 @@ public final class Relay {
     for (RouteWorker each : own.values()) {
       long route = each.route().id();
       // In this order, the rows behind a retry that has just succeeded are not missed.
-      if (!context.table().retries(route, 1).isEmpty()
-          || context.table().hasFresh(route, Long.MAX_VALUE)) {
+      if (!context.table().retries(route, 1).isEmpty() || context.table().hasFresh(route, 0)) {
         each.found();
         idle = false;
       }

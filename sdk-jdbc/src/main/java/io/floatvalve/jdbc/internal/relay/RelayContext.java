@@ -1,6 +1,7 @@
 package io.floatvalve.jdbc.internal.relay;
 
 import io.floatvalve.jdbc.internal.table.OutboxTable;
+import io.floatvalve.jdbc.internal.table.Sql;
 import java.sql.SQLException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
@@ -22,10 +23,6 @@ record RelayContext(
     AtomicInteger workers,
     AtomicBoolean closed) {
 
-  interface Statements<R> {
-    R run() throws SQLException;
-  }
-
   RelayContext(OutboxTable table, Executor threads, RelayEvents events) {
     this(table, threads, events, new Semaphore(2, true), new AtomicInteger(), new AtomicBoolean());
   }
@@ -35,10 +32,10 @@ record RelayContext(
     return Math.max(100, Math.min(1_000, 2_000 / Math.max(1, workers.get())));
   }
 
-  <R> R withPermit(Statements<R> statements) throws SQLException {
+  <R> R withConnection(Sql.Statements<R> statements) throws SQLException {
     permits.acquireUninterruptibly();
     try {
-      return statements.run();
+      return table.together(statements);
     } finally {
       permits.release();
     }

@@ -19,6 +19,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Moves the rows of one route to the broker, in rounds: read from the head, publish, delete.
@@ -59,6 +60,7 @@ public final class RouteWorker {
   private volatile long expectedNanos;
   private volatile boolean leading;
   private volatile boolean used;
+  private volatile long usedNanos;
 
   // Used only by the thread that has set `running`.
   private final RowReader reader;
@@ -86,7 +88,7 @@ public final class RouteWorker {
 
   /** Says that rows were inserted in a transaction that the application commits itself. */
   public void expect(int rows) {
-    used = true;
+    recordUse();
     if (leading) {
       expectedNanos = System.nanoTime();
       expected.addAndGet(rows);
@@ -95,8 +97,13 @@ public final class RouteWorker {
   }
 
   private void wake() {
-    used = true;
+    recordUse();
     requestRound();
+  }
+
+  private void recordUse() {
+    usedNanos = System.nanoTime();
+    used = true;
   }
 
   /** Says that the table has rows for this route. */
@@ -124,9 +131,11 @@ public final class RouteWorker {
     return leading;
   }
 
-  /** Returns whether this instance has stored rows for this route. */
-  boolean isUsed() {
-    return used;
+  /** Returns whether a row that this instance has stored may be due. */
+  boolean hasOwnRowsDue() throws SQLException {
+    // The IDs and the times of rows that were inserted together can have a different order.
+    long sinceUse = System.nanoTime() - usedNanos - MAX_REST_NANOS;
+    return used && context.table().hasFresh(route.id(), sinceUse);
   }
 
   boolean isRunning() {
@@ -168,13 +177,16 @@ public final class RouteWorker {
         attempts.end(late);
         woken.set(true); // its lane can go on
       }
-      store();
       boolean due = woken.getAndSet(false) || awaitExpected();
       if (due && leading && publisher.canSend() && attempts.openLanes().size() < MAX_OPEN_LANES) {
         round();
         return true;
       }
       expected.set(0);
+      if (attempts.hasResults()) {
+        context.withConnection(this::store);
+        return true;
+      }
       if (attempts.openLanes().isEmpty()) {
         return false;
       }
@@ -197,20 +209,24 @@ public final class RouteWorker {
     return true;
   }
 
+  /** The results of the last round are stored first, on the same connection as the read. */
   private void round() throws SQLException {
-    int limit = context.rowsPerRead();
-    long start = System.nanoTime();
     RowReader.Read read =
-        context.withPermit(() -> reader.next(attempts.openLanes(), limit, polled.getAndSet(false)));
-    long reading = System.nanoTime() - start;
+        context.withConnection(
+            () -> {
+              store();
+              return reader.next(
+                  attempts.openLanes(), context.rowsPerRead(), polled.getAndSet(false));
+            });
+    long reading = read.nanos();
     int rows = read.rows().size();
     expected.updateAndGet(count -> Math.max(0, count - rows));
     Progress progress = send(read.rows());
-    boolean marked = store();
     if (progress != Progress.NONE) {
       context.events().progressed();
     }
-    if (progress == Progress.UNFINISHED || (read.full() && (marked || progress != Progress.NONE))) {
+    boolean headMoves = progress != Progress.NONE || attempts.hasRowsToMark(publisher.canSend());
+    if (progress == Progress.UNFINISHED || read.parkingGoesOn() || (read.full() && headMoves)) {
       woken.set(true);
       return;
     }
@@ -264,7 +280,7 @@ public final class RouteWorker {
   private void publish(Row row) throws SQLException {
     byte[] small = row.takeMessage();
     byte[] bytes =
-        small != null ? small : context.withPermit(() -> context.table().largeMessage(row));
+        small != null ? small : context.withConnection(() -> context.table().largeMessage(row));
     long number = attempts.begin(row);
     if (bytes == null) { // another relay has sent it, or an operator has deleted it
       report(new Result(row, 0, null, null));
@@ -291,15 +307,11 @@ public final class RouteWorker {
     signals.release();
   }
 
-  /** Returns whether rows were marked. */
-  private boolean store() throws SQLException {
-    if (!attempts.hasResults()) {
-      return false;
-    }
-    Map<String, List<Row>> marked =
-        context.withPermit(() -> attempts.store(context.table(), publisher.canSend()));
-    marked.forEach((error, rows) -> context.events().rowsFailed(route, error, rows));
-    return !marked.isEmpty();
+  private @Nullable Void store() throws SQLException {
+    attempts
+        .store(context.table(), publisher.canSend())
+        .forEach((error, rows) -> context.events().rowsFailed(route, error, rows));
+    return null;
   }
 
   private void await(long nanos) {

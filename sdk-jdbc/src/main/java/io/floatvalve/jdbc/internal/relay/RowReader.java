@@ -21,23 +21,30 @@ import java.util.concurrent.TimeUnit;
 final class RowReader {
   private static final int MAX_RETRIES = 100;
   private static final long RETRY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long PARKING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int MAX_FURTHER_READS = 4;
 
   /** A lane fills a read if it has one of this many rows. */
   private static final int BUSY_SHARE = 50;
 
-  /** {@code full} says that more rows may be ready. */
-  record Read(List<Row> rows, boolean full) {}
+  /**
+   * {@code full} says that more rows may be ready, and {@code nanos} how long the first read took.
+   */
+  record Read(List<Row> rows, boolean full, boolean parkingGoesOn, long nanos) {}
 
   private final OutboxTable table;
   private final long route;
+  private final Parking parking;
   private long nextRetriesNanos = System.nanoTime();
   private long nextFurtherReadNanos = System.nanoTime();
+  private long readNanos;
   private boolean hasMoreRetries;
+  private boolean parkingGoesOn;
 
   RowReader(OutboxTable table, long route) {
     this.table = table;
     this.route = route;
+    this.parking = new Parking(table, route);
   }
 
   /**
@@ -49,21 +56,25 @@ final class RowReader {
    */
   Read next(Set<Long> openLanes, int limit, boolean polled) throws SQLException {
     List<Row> rows = new ArrayList<>();
-    if (hasMoreRetries || (polled && System.nanoTime() - nextRetriesNanos >= 0)) {
+    if (hasMoreRetries || parkingGoesOn || (polled && System.nanoTime() - nextRetriesNanos >= 0)) {
       rows.addAll(table.retries(route, MAX_RETRIES));
       hasMoreRetries = rows.size() == MAX_RETRIES;
       nextRetriesNanos = System.nanoTime() + RETRY_INTERVAL_NANOS;
+      parking.notice(rows);
+      parkingGoesOn = parking.run(Math.max(PARKING_NANOS, readNanos));
       rows.removeIf(row -> openLanes.contains(row.lane()));
     }
+    long before = System.nanoTime();
     List<Row> fresh = table.fresh(route, openLanes, limit);
     boolean full = fresh.size() == limit;
     long start = System.nanoTime();
+    readNanos = start - before;
     if (full && start - nextFurtherReadNanos >= 0) {
       fresh = withLanesBehind(fresh, new HashSet<>(openLanes), limit);
       nextFurtherReadNanos = start + 4 * (System.nanoTime() - start);
     }
     rows.addAll(fresh);
-    return new Read(rows, full || hasMoreRetries);
+    return new Read(rows, full || hasMoreRetries, parkingGoesOn, readNanos);
   }
 
   /** All rows of a lane come from one read, because a later one may see earlier rows. */

@@ -16,8 +16,8 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the outbox's own statements. Each borrows a connection and commits by itself, so a frozen
- * process holds no lock, and a pooler such as PgBouncer sees no session.
+ * Runs the outbox's own statements. Each commits by itself, so a frozen process holds no lock, and
+ * a pooler such as PgBouncer sees no session.
  *
  * <p>These statements contain only numbers, and are not prepared. A plan that was cached for an
  * empty table would be wrong for a backlog. Thread-safe.
@@ -41,6 +41,9 @@ public final class Database {
   private final DataSource dataSource;
   private final Executor threads;
   private volatile @Nullable Layout layout;
+
+  @SuppressWarnings("ThreadLocalUsage") // each database has its own
+  private final ThreadLocal<@Nullable Connection> borrowed = new ThreadLocal<>();
 
   public Database(DataSource dataSource, Executor threads) {
     this.dataSource = dataSource;
@@ -106,7 +109,7 @@ public final class Database {
       schema.next();
       return new Layout(
           dialect,
-          String.valueOf(connection.getMetaData().getURL()),
+          Sql.urlWithoutCredentials(connection),
           schema.getString(1),
           connection.getTransactionIsolation() == Connection.TRANSACTION_READ_UNCOMMITTED);
     }
@@ -144,7 +147,23 @@ public final class Database {
     return statement;
   }
 
+  <R> R together(Sql.Statements<R> statements) throws SQLException {
+    return alone(
+        connection -> {
+          borrowed.set(connection);
+          try {
+            return statements.run();
+          } finally {
+            borrowed.remove();
+          }
+        });
+  }
+
   private <R> R alone(Sql.Call<R> call) throws SQLException {
+    Connection shared = borrowed.get();
+    if (shared != null) {
+      return call.on(shared);
+    }
     boolean readsUncommitted = layout().readsUncommitted;
     try (Connection connection = dataSource.getConnection();
         Sql.Restore unused = limitSilence(connection);

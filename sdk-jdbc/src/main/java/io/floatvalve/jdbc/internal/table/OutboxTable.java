@@ -4,18 +4,24 @@ import java.sql.SQLException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The statements of the relay. A row is <i>fresh</i> while its {@code retry_at} is 0. It is
- * <i>held</i> while another row of its lane has failed.
+ * The statements of the relay. A row is <i>fresh</i> while its {@code retry_at} is 0, has
+ * <i>failed</i> if that is above 0, and is <i>parked</i> at -1. A fresh row is <i>held</i> while
+ * another row of its lane has failed or is parked.
  *
  * <p>Each read begins at the head of the table. A cursor would skip rows, because transactions do
  * not commit in the order of their IDs. Thread-safe.
  */
 public final class OutboxTable {
   private static final String NEXT = "floatvalve_outbox_next";
+
+  // These are ranges, because with "=" the primary key would have the right order too.
+  static final String FRESH = "retry_at between 0 and 0";
+  static final String PARKED = "retry_at between -1 and -1";
 
   /** 250 ms times the square of the attempts, up to a minute. The ID keeps rows apart. */
   private static final String PAUSE =
@@ -37,41 +43,61 @@ public final class OutboxTable {
   public List<Row> fresh(long route, Collection<Long> withoutLanes, int limit) throws SQLException {
     String lanes =
         withoutLanes.isEmpty() ? "" : " and lane not in (" + Sql.list(withoutLanes) + ")";
-    return read(route, isFree() + lanes, limit);
+    return read("message", route, isFree() + lanes, limit);
   }
 
-  /**
-   * Both forms look each row up in the index, whereas a plain NOT EXISTS can become a join of the
-   * whole table. And {@code <= 0}, unlike {@code = 0}, leaves no other index that has the order.
-   */
+  /** Both forms look each row up in the index. A plain NOT EXISTS can join the whole table. */
   private String isFree() throws SQLException {
-    String failed =
-        "select 1 from floatvalve_outbox f"
-            + database.dialect().using("floatvalve_outbox_held")
-            + " where f.lane = o.lane and f.retry_at > 0";
+    String holder = "select 1 from " + byHeldLane() + " where f.held_lane = o.lane";
     return database.dialect() == Dialect.POSTGRESQL
-        ? "retry_at <= 0 and not exists (" + failed + " offset 0)"
-        : "retry_at <= 0 and (" + failed + " limit 1) is null";
+        ? FRESH + " and not exists (" + holder + " offset 0)"
+        : FRESH + " and (" + holder + " limit 1) is null";
+  }
+
+  private String byHeldLane() throws SQLException {
+    return "floatvalve_outbox f" + database.dialect().using("floatvalve_outbox_held");
   }
 
   /** Returns failed rows whose pause has ended. */
   public List<Row> retries(long route, int limit) throws SQLException {
-    // With a plain 0, PostgreSQL may read and sort all of its index of failed rows.
-    return read(route, "retry_at > (select 0) and retry_at <= " + database.dialect().now, limit);
+    return read("message", route, "retry_at between 1 and " + database.dialect().now, limit);
   }
 
-  private List<Row> read(long route, String condition, int limit) throws SQLException {
-    String columns =
-        "id, lane, created, " + database.dialect().now + " - created, retry_at, message";
+  /** Returns the first fresh rows, without their messages. */
+  public List<Row> freshOrHeld(long route, int limit) throws SQLException {
+    return read("null", route, FRESH, limit);
+  }
+
+  /** Returns parked rows, without their messages. */
+  public List<Row> parked(long route, long afterId, int limit) throws SQLException {
+    return read("null", route, PARKED + " and id > " + afterId, limit);
+  }
+
+  /** Returns those lanes of these rows that have a row with at least so many failed attempts. */
+  public Set<Long> failedLanes(List<Row> rows, int attempts) throws SQLException {
+    if (rows.isEmpty()) {
+      return Set.of();
+    }
+    String lanes = Sql.list(rows.stream().map(Row::lane).distinct().toList());
+    return Set.copyOf(
+        database.query(
+            "select held_lane from %s where held_lane in (%s) and retry_at > 0 and attempts >= %s"
+                .formatted(byHeldLane(), lanes, attempts),
+            row -> row.getLong(1)));
+  }
+
+  private List<Row> read(String message, long route, String condition, int limit)
+      throws SQLException {
+    String age = database.dialect().now + " - created";
     return database.query(
-        select(columns, route, condition, limit),
+        select("id, lane, created, " + age + ", attempts, " + message, route, condition, limit),
         row ->
             new Row(
                 row.getLong(1),
                 row.getLong(2),
                 row.getLong(3),
                 System.nanoTime() - 1_000 * Math.max(0, row.getLong(4)),
-                row.getLong(5) > 0,
+                row.getInt(5),
                 row.getBytes(6)));
   }
 
@@ -107,15 +133,16 @@ public final class OutboxTable {
     return found.isEmpty() ? null : found.get(0);
   }
 
-  /** Returns the highest ID, or 0. */
-  public long lastId() throws SQLException {
-    return database.query("select max(id) from floatvalve_outbox", row -> row.getLong(1)).get(0);
+  /** Returns whether the first fresh row that is not held has at least this age. */
+  public boolean hasFresh(long route, long minAgeNanos) throws SQLException {
+    String age = database.dialect().now + " - created";
+    return database.query(select(age, route, isFree(), 1), row -> row.getLong(1)).stream()
+        .anyMatch(micros -> Math.max(0, micros) >= minAgeNanos / 1_000);
   }
 
-  /** Returns whether a row up to this ID is fresh and not held. */
-  public boolean hasFresh(long route, long lastId) throws SQLException {
-    return database.query(select("id", route, isFree(), 1), row -> row.getLong(1)).stream()
-        .anyMatch(first -> first <= lastId);
+  /** Runs several statements of this thread on one connection, so that they wait only once. */
+  public <R> R together(Sql.Statements<R> statements) throws SQLException {
+    return database.together(statements);
   }
 
   public void delete(List<Row> rows) throws SQLException {
@@ -128,14 +155,25 @@ public final class OutboxTable {
 
   /** Holds back the lanes of these rows until their next attempt. {@code reason} is a constant. */
   public void markFailed(List<Row> rows, String reason) throws SQLException {
-    String changes =
-        " set retry_at = %s + %s, error = '%s', attempts = least(attempts, 1000000) + 1 where "
-            .formatted(database.dialect().now, PAUSE, reason);
+    update(
+        rows,
+        "retry_at = %s + %s, error = '%s', attempts = least(attempts, 1000000) + 1"
+            .formatted(database.dialect().now, PAUSE, reason),
+        "1 = 1");
+  }
+
+  public void setParked(List<Row> rows, boolean parked) throws SQLException {
+    // The sum keeps the planner from using the index of the whole route.
+    update(rows, "retry_at = " + (parked ? -1 : 0), "retry_at + 1 = " + (parked ? 1 : 0));
+  }
+
+  private void update(List<Row> rows, String changes, String condition) throws SQLException {
+    String rest = " set " + changes + " where " + condition + " and ";
     var unused =
         database.update(
             database.dialect() == Dialect.MYSQL
-                ? "update " + joined(rows) + changes + notNewerThan(rows)
-                : "update floatvalve_outbox o" + changes + listed(rows));
+                ? "update " + joined(rows) + rest + notNewerThan(rows)
+                : "update floatvalve_outbox o" + rest + listed(rows));
   }
 
   private static String listed(List<Row> rows) {

@@ -8,21 +8,15 @@ public final class Row {
   private final long lane;
   private final long created;
   private final long calledNanos;
-  private final boolean hasFailed;
+  private final int attempts;
   private byte @Nullable [] message;
 
-  Row(
-      long id,
-      long lane,
-      long created,
-      long calledNanos,
-      boolean hasFailed,
-      byte @Nullable [] message) {
+  Row(long id, long lane, long created, long calledNanos, int attempts, byte @Nullable [] message) {
     this.id = id;
     this.lane = lane;
     this.created = created;
     this.calledNanos = calledNanos;
-    this.hasFailed = hasFailed;
+    this.attempts = attempts;
     this.message = message;
   }
 
@@ -44,8 +38,13 @@ public final class Row {
     return calledNanos;
   }
 
+  /** Returns how often the row has failed. */
+  public int attempts() {
+    return attempts;
+  }
+
   public boolean hasFailed() {
-    return hasFailed;
+    return attempts > 0;
   }
 
   /** Returns the bytes once, so that only the publisher keeps them. Null for a large message. */

@@ -35,10 +35,7 @@ public final class RowWriter {
       return "this connection is in auto-commit mode, so it has no transaction. Call"
           + " setAutoCommit(false), or use Outbox.inTransaction";
     }
-    return database
-            .layoutForCaller()
-            .url()
-            .equals(String.valueOf(connection.getMetaData().getURL()))
+    return database.layoutForCaller().url().equals(Sql.urlWithoutCredentials(connection))
         ? null
         : "this connection has another URL than the DataSource of the outbox, whose relay would"
             + " not find the message. Create an outbox for each DataSource";

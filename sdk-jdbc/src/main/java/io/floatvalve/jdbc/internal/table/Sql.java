@@ -2,18 +2,26 @@ package io.floatvalve.jdbc.internal.table;
 
 import io.floatvalve.internal.event.Printable;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Small helpers for JDBC. */
 public final class Sql {
+  private static final Pattern CREDENTIALS = Pattern.compile("[?&](user|password)=[^&]*");
+
   private Sql() {}
 
   interface Call<R> {
     R on(Connection connection) throws SQLException;
+  }
+
+  public interface Statements<R> {
+    R run() throws SQLException;
   }
 
   interface RowMapper<R> {
@@ -35,6 +43,24 @@ public final class Sql {
   public interface Restore extends AutoCloseable {
     @Override
     void close() throws SQLException;
+  }
+
+  /**
+   * Commits, or throws. After an error that the application has caught, PostgreSQL would answer a
+   * COMMIT alone by rolling back. The query before it fails then, and needs no further round trip.
+   */
+  public static void commit(Connection connection) throws SQLException {
+    if (Dialect.of(connection) == Dialect.POSTGRESQL) {
+      try (PreparedStatement statement = connection.prepareStatement("select 1; commit")) {
+        statement.execute();
+      }
+    }
+    connection.commit();
+  }
+
+  /** MariaDB's driver adds the user, which changes when the credentials are rotated. */
+  static String urlWithoutCredentials(Connection connection) throws SQLException {
+    return CREDENTIALS.matcher(String.valueOf(connection.getMetaData().getURL())).replaceAll("");
   }
 
   static String list(Collection<Long> numbers) {

@@ -81,7 +81,7 @@ public final class JdbcTransactions implements Transactions {
               "the transaction is rolled back, because a nested inTransaction has failed",
               transaction.innerFailure);
         }
-        connection.commit();
+        Sql.commit(connection);
       } catch (Throwable e) { // the code of the application can throw anything
         try (Sql.Restore unused = () -> rollBack(connection, autoCommit)) {
           throw e;
