@@ -12,6 +12,7 @@ import io.floatvalve.internal.consume.failure.ExceptionRules;
 import io.floatvalve.internal.publish.DeferredPublisher;
 import io.floatvalve.jdbc.internal.inbox.Duplicates;
 import io.floatvalve.jdbc.internal.inbox.Inbox;
+import io.floatvalve.jdbc.internal.inbox.Readers;
 import io.floatvalve.jdbc.internal.monitor.Monitor;
 import io.floatvalve.jdbc.internal.monitor.OutboxExtension;
 import io.floatvalve.jdbc.internal.relay.Relay;
@@ -137,7 +138,8 @@ final class JdbcOutbox implements Outbox {
   public <T> BatchHandler<T> batchInbox(
       Function<Delivery<T>, @Nullable String> id, BatchInboxHandler<T> handler) {
     Objects.requireNonNull(handler, "handler");
-    return new Inbox<>(inboxTable, transactions, duplicates, id, handler::handle);
+    return new Inbox<>(
+        inboxTable, transactions, new Readers(messaging), duplicates, id, handler::handle);
   }
 
   private static @Nullable String messageId(Delivery<?> delivery) {

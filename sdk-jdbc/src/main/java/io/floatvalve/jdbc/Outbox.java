@@ -99,7 +99,7 @@ public interface Outbox extends AutoCloseable {
    * has passed to a plain publisher.
    *
    * <p>A message without an ID, or with the ID of another payload, is treated like one that cannot
-   * be decoded. IDs are remembered for each queue, or for each topic and subscription.
+   * be decoded. IDs are remembered for each queue, or for each subscription of a topic or stream.
    */
   <T> MessageHandler<T> inbox(InboxHandler<T> handler);
 

@@ -8,6 +8,7 @@ import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.MessageHandler;
 import io.floatvalve.Publisher;
 import io.floatvalve.testkit.DatabaseProduct;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -201,6 +203,54 @@ abstract class InboxContract extends OutboxFixture {
         });
 
     assertBookedOnce("p");
+  }
+
+  @Test
+  void rowThatAStatementHasCommitted_doesNotSkipTheRetry() throws Exception {
+    payments.publish("p");
+
+    handle(
+        (delivery, connection) -> {
+          if (delivery.attempt() == 1) {
+            TestDatabase.execute(connection, "commit"); // as TRUNCATE does on MySQL
+            throw new IOException("after the commit");
+          }
+          book(delivery, connection);
+        });
+
+    assertBookedOnce("p");
+  }
+
+  @Test
+  void attemptThatHasTimedOut_doesNotCommit() throws Exception {
+    payments.publish("p");
+    CompletableFuture<Boolean> isDead = new CompletableFuture<>();
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    MessageHandler<String> inbox =
+        outbox.inbox(
+            (delivery, connection) -> {
+              isDead.join();
+              Thread.interrupted(); // like a driver that does not notice it
+              book(delivery, connection);
+            });
+    var unused =
+        consumer()
+            .maxAttempts(1)
+            .handlerTimeout(Duration.ofSeconds(2))
+            .start(
+                delivery -> {
+                  try {
+                    inbox.handle(delivery);
+                  } finally {
+                    ended.complete(true);
+                  }
+                });
+
+    eventually().until(() -> arrived("dead").size() == 1);
+    isDead.complete(true);
+
+    ended.get();
+    assertBookedOnce();
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.floatvalve.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.test.InMemoryMessaging;
 import io.floatvalve.testkit.DatabaseProduct;
@@ -25,6 +26,25 @@ final class MariaDbTest {
 
       messaging.awaitIdle();
       assertThat(messaging.messages("orders")).hasSize(1);
+    }
+  }
+
+  @Test
+  void rollbackThatTheWorkHasIgnored_failsInTransaction() throws Exception {
+    try (TestDatabase database = TestDatabase.withTables(DatabaseProduct.MARIADB);
+        InMemoryMessaging messaging = InMemoryMessaging.create()) {
+      Outbox outbox = Outbox.create(database.pool, messaging);
+      var orders = outbox.open(messaging.publisher("orders"));
+      Outbox.Work<RuntimeException> goesOn =
+          connection -> {
+            TestDatabase.execute(connection, "rollback"); // as after a deadlock
+            orders.publish(new byte[1]);
+          };
+
+      assertThatThrownBy(() -> outbox.inTransaction(goesOn)).hasMessageContaining("ended early");
+
+      messaging.awaitIdle();
+      assertThat(messaging.messages("orders")).isEmpty();
     }
   }
 

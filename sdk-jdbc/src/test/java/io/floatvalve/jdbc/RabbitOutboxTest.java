@@ -25,6 +25,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -140,6 +142,42 @@ final class RabbitOutboxTest {
 
     eventually().until(() -> channel.messageCount(target) == 1);
     assertThat(channel.basicGet(target, true).getProps().getDeliveryMode()).isEqualTo(2);
+  }
+
+  @Test
+  void readersOfAStream_needASubscriptionEach_whichAQueueIgnores() throws Exception {
+    String stream = queue("s", Map.of("x-queue-type", "stream"));
+    String queue = queue("q", Map.of());
+    List<String> calls = new CopyOnWriteArrayList<>();
+    var properties = new AMQP.BasicProperties.Builder().messageId("1").build();
+    channel.basicPublish(name, "s", properties, new byte[1]);
+
+    for (String reader : List.of("a", "b")) {
+      var handler = outbox.<byte[]>inbox((delivery, connection) -> calls.add("stream " + reader));
+      var unused =
+          messaging.consumer(stream).subscription(reader).streamOffset("first").start(handler);
+    }
+    var unnamed = outbox.<byte[]>inbox((delivery, connection) -> calls.add("unnamed"));
+    try (var unused = messaging.consumer(stream).streamOffset("first").start(unnamed)) {
+      eventually().until(() -> messaging.explain().contains("subscription(...)"));
+    }
+    var ofQueue = outbox.<byte[]>inbox((delivery, connection) -> calls.add("queue"));
+    for (var each :
+        List.of(messaging.consumer(queue), messaging.consumer(queue).subscription("c"))) {
+      CountDownLatch handled = new CountDownLatch(1);
+      try (var unused =
+          each.start(
+              delivery -> {
+                ofQueue.handle(delivery);
+                handled.countDown();
+              })) {
+        channel.basicPublish(name, "q", properties, new byte[1]);
+        handled.await();
+      }
+    }
+
+    eventually().until(() -> calls.size() >= 3);
+    assertThat(calls).containsExactlyInAnyOrder("stream a", "stream b", "queue");
   }
 
   @Test

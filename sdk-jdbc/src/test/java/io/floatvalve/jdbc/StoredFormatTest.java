@@ -1,13 +1,16 @@
 package io.floatvalve.jdbc;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.Codec;
 import io.floatvalve.MessagingException;
 import io.floatvalve.testkit.PackageLayers;
+import java.security.MessageDigest;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
+import java.util.HexFormat;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
@@ -39,12 +42,20 @@ final class StoredFormatTest extends OutboxFixture {
                 + "53000000016e"
                 + "6c0000000137" // headers: {n: 7L}}
                 + "70");
+    String broker = database.column("select broker from floatvalve_outbox").get(0);
+    assertThat(database.column("select route from floatvalve_outbox"))
+        .containsExactly("" + Long.parseUnsignedLong(hash(8, broker + "\0queue(orders)"), 16));
     nack(value -> false);
     messaging.awaitIdle();
     assertThat(database.column("select rawtohex(id) from floatvalve_inbox"))
-        .containsExactly("a63c990530e8c10953fae8aa874a783a");
+        .containsExactly(hash(16, broker + "\0orders\0s\0" + "1"));
     assertThat(database.column("select content from floatvalve_inbox"))
         .containsExactly("1481096887605153049");
+  }
+
+  private static String hash(int bytes, String text) throws Exception {
+    byte[] all = MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8));
+    return HexFormat.of().formatHex(all, 0, bytes);
   }
 
   @Test

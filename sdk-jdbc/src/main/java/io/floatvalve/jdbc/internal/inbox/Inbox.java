@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +62,7 @@ public final class Inbox<T> implements BatchHandler<T> {
 
   private final InboxTable table;
   private final Transactions transactions;
+  private final Readers readers;
   private final Duplicates duplicates;
   private final Function<Delivery<T>, @Nullable String> idOf;
   private final Handler<T> handler;
@@ -68,11 +70,13 @@ public final class Inbox<T> implements BatchHandler<T> {
   public Inbox(
       InboxTable table,
       Transactions transactions,
+      Readers readers,
       Duplicates duplicates,
       Function<Delivery<T>, @Nullable String> idOf,
       Handler<T> handler) {
     this.table = table;
     this.transactions = transactions;
+    this.readers = readers;
     this.duplicates = duplicates;
     this.idOf = Objects.requireNonNull(idOf, "id");
     this.handler = handler;
@@ -111,23 +115,13 @@ public final class Inbox<T> implements BatchHandler<T> {
     Map<UUID, Candidate<T>> all = new LinkedHashMap<>();
     for (Delivery<T> delivery : deliveries) {
       String id = messageId(delivery);
-      String subscription = Objects.toString(inbound(delivery).settings().group(), "");
-      Entry entry = Entry.of(source(delivery), subscription, id, delivery.message().payload());
+      Entry entry = readers.entry(delivery, inbound(delivery).settings().group(), id);
       Candidate<T> earlier = all.putIfAbsent(entry.id(), new Candidate<>(entry, id, delivery));
       if (earlier != null) {
         requireContent(earlier, entry.content());
       }
     }
     return all;
-  }
-
-  /** A topic is the same under its short and its full name. */
-  private static String source(Delivery<?> delivery) {
-    return withoutPrefix("public/default/", withoutPrefix("persistent://", delivery.source()));
-  }
-
-  private static String withoutPrefix(String prefix, String name) {
-    return name.startsWith(prefix) ? name.substring(prefix.length()) : name;
   }
 
   private String messageId(Delivery<T> delivery) {
@@ -160,7 +154,7 @@ public final class Inbox<T> implements BatchHandler<T> {
   private void removeKnown(Map<UUID, Candidate<T>> fresh) throws SQLException {
     List<Entry> entries = fresh.values().stream().map(Candidate::entry).toList();
     Map<UUID, Long> known = new HashMap<>();
-    transactions.<RuntimeException>run(
+    transactions.<RuntimeException>runSelfChecking(
         connection -> known.putAll(table.contents(connection, entries)));
     if (known.isEmpty()) {
       throw new SQLTransactionRollbackException(
@@ -172,43 +166,79 @@ public final class Inbox<T> implements BatchHandler<T> {
 
   /** Returns false, without calling the handler, if one of the messages has a row. */
   private boolean tryHandle(List<Candidate<T>> batch, boolean alone) throws Exception {
-    List<InboxDelivery<T>> owned =
-        batch.stream().map(each -> new InboxDelivery<>(each.delivery)).toList();
+    Attempt attempt = new Attempt(batch);
     try {
-      transactions.run(connection -> work(connection, batch, owned));
+      transactions.runSelfChecking(attempt::work);
     } catch (Rollback e) {
-      boolean requested = owned.stream().anyMatch(InboxDelivery::rollsBack);
-      owned.forEach(each -> each.end(alone));
-      if (requested && !alone) {
+      attempt.failed(e, each -> alone);
+      if (attempt.inserted && !alone) {
         throw e;
       }
-      return requested;
+      return attempt.inserted;
     } catch (Throwable e) { // the code of the application can throw anything
-      owned.forEach(each -> each.end(each.rollsBack()));
+      attempt.failed(e, each -> alone ? each.rollsBack() : each.asksForPause());
       throw e;
     }
-    owned.forEach(each -> each.end(true));
+    attempt.deliveries.forEach(each -> each.end(true));
     return true;
   }
 
-  private void work(Connection connection, List<Candidate<T>> batch, List<InboxDelivery<T>> owned)
-      throws Exception {
-    long attempt = ThreadLocalRandom.current().nextLong();
-    if (!table.insert(connection, batch.stream().map(Candidate::entry).toList(), attempt)) {
-      throw new Rollback();
+  /** One transaction. */
+  private final class Attempt {
+    final long number = ThreadLocalRandom.current().nextLong();
+    final List<Entry> entries;
+    final List<InboundDelivery> received;
+    final List<InboxDelivery<T>> deliveries;
+    boolean inserted;
+    boolean commits;
+
+    Attempt(List<Candidate<T>> batch) {
+      entries = batch.stream().map(Candidate::entry).toList();
+      received = batch.stream().map(each -> inbound(each.delivery)).toList();
+      boolean hasDeadLetters = received.get(0).settings().deadLetter() != null;
+      deliveries =
+          batch.stream().map(each -> new InboxDelivery<>(each.delivery, hasDeadLetters)).toList();
     }
-    handler.handle(List.<Delivery<T>>copyOf(owned), connection);
-    if (owned.stream().anyMatch(InboxDelivery::rollsBack)) {
-      throw new Rollback();
+
+    void work(Connection connection) throws Exception {
+      inserted = table.insert(connection, entries, number);
+      if (!inserted) {
+        throw new Rollback();
+      }
+      handler.handle(List.<Delivery<T>>copyOf(deliveries), connection);
+      if (deliveries.stream().anyMatch(InboxDelivery::rollsBack)) {
+        throw new Rollback();
+      }
+      HandlerPublishes publishes = HandlerPublishes.ofThisThread();
+      if (publishes != null) {
+        publishes.awaitConfirms(); // after the commit, a retry would not publish them again
+      }
+      // If the handler has caught an SQLException, commit() may roll back without saying so.
+      if (!table.contains(connection, entries.get(0), number)) {
+        throw new SQLTransactionRollbackException(
+            "the database has rolled the transaction back while the handler ran");
+      }
+      if (received.stream().anyMatch(each -> each.decision() != null)) {
+        throw new SQLTransactionRollbackException(
+            "the attempt has already failed, as after the handlerTimeout, so it must not commit");
+      }
+      commits = true;
     }
-    HandlerPublishes publishes = HandlerPublishes.ofThisThread();
-    if (publishes != null) {
-      publishes.awaitConfirms(); // after the commit, a retry would not publish them again
-    }
-    // If the handler has caught an SQLException, commit() may roll back without saying so.
-    if (!table.contains(connection, batch.get(0).entry, attempt)) {
-      throw new SQLTransactionRollbackException(
-          "the database has rolled the transaction back while the handler ran");
+
+    /**
+     * A statement such as TRUNCATE may have committed the rows, and the retry would then be
+     * skipped. After a commit that has thrown, they must stay, because the work may be stored too.
+     */
+    void failed(Throwable failure, Predicate<InboxDelivery<T>> keepsDecision) {
+      try {
+        if (inserted && !commits) {
+          transactions.<RuntimeException>runSelfChecking(
+              connection -> table.forget(connection, entries, number));
+        }
+      } catch (SQLException | RuntimeException e) {
+        failure.addSuppressed(e);
+      }
+      deliveries.forEach(each -> each.end(keepsDecision.test(each)));
     }
   }
 }

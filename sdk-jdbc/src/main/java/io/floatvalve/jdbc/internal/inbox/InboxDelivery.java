@@ -13,19 +13,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class InboxDelivery<T> implements Delivery<T> {
   private final Delivery<T> target;
+  private final boolean hasDeadLetters;
 
   // Guarded by the lock of this object.
   private @Nullable BooleanSupplier decision;
   private boolean rollsBack;
+  private boolean asksForPause;
   private boolean ended;
 
-  InboxDelivery(Delivery<T> target) {
+  InboxDelivery(Delivery<T> target, boolean hasDeadLetters) {
+    this.hasDeadLetters = hasDeadLetters;
     this.target = target;
   }
 
   /** Returns whether the handler has asked for a retry or a dead letter. */
   synchronized boolean rollsBack() {
     return rollsBack;
+  }
+
+  /** Returns whether the handler has called {@code retryAfter}. */
+  synchronized boolean asksForPause() {
+    return asksForPause;
   }
 
   /** Must be called after the transaction. A decision that is not applied is forgotten. */
@@ -71,15 +79,20 @@ final class InboxDelivery<T> implements Delivery<T> {
   }
 
   @Override
-  public boolean retryAfter(Duration delay) {
+  public synchronized boolean retryAfter(Duration delay) {
     Objects.requireNonNull(delay, "delay");
-    return decide(true, () -> target.retryAfter(delay));
+    boolean decided = decide(true, () -> target.retryAfter(delay));
+    asksForPause |= decided;
+    return decided;
   }
 
   @Override
   public boolean deadLetter(String reason) {
     Objects.requireNonNull(reason, "reason");
-    return decide(true, () -> target.deadLetter(reason));
+    // Without a destination, the target throws its usual error.
+    return hasDeadLetters
+        ? decide(true, () -> target.deadLetter(reason))
+        : target.deadLetter(reason);
   }
 
   @Override

@@ -19,12 +19,13 @@ public final class InboxTable {
   /**
    * One message.
    *
-   * @param id 128 bits of the hash of its source, its subscription and its ID
+   * @param id 128 bits of the hash of its broker, its source, its subscription and its ID
    * @param content a hash of its payload
    */
   public record Entry(UUID id, long content) {
-    public static Entry of(String source, String subscription, String messageId, byte[] payload) {
-      ByteBuffer hash = Hashes.of(source, subscription, messageId);
+    public static Entry of(
+        String broker, String source, String subscription, String messageId, byte[] payload) {
+      ByteBuffer hash = Hashes.of(broker, source, subscription, messageId);
       return new Entry(new UUID(hash.getLong(), hash.getLong()), Hashes.of(payload).getLong());
     }
   }
@@ -47,7 +48,7 @@ public final class InboxTable {
       throws SQLException {
     Database.Layout layout = database.layoutForCaller();
     String values = "(?, ?, ?, " + layout.dialect().now + " + " + retentionMicros + ")";
-    // In a common order, two batches cannot deadlock.
+    // In a common order, two batches rarely deadlock.
     List<Entry> sorted = entries.stream().sorted((a, b) -> a.id.compareTo(b.id)).toList();
     for (int from = 0; from < sorted.size(); from += ROWS_PER_STATEMENT) {
       List<Entry> some = sorted.subList(from, Math.min(sorted.size(), from + ROWS_PER_STATEMENT));
@@ -108,6 +109,21 @@ public final class InboxTable {
       try (ResultSet row = statement.executeQuery()) {
         return row.next();
       }
+    }
+  }
+
+  /** Deletes those rows that this attempt has inserted. */
+  public void forget(Connection connection, Collection<Entry> entries, long attempt)
+      throws SQLException {
+    String ids = Sql.repeat("?", entries.size());
+    String sql = "delete from " + table() + " where id in (" + ids + ") and attempt = ?";
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      int index = 0;
+      for (Entry each : entries) {
+        statement.setBytes(++index, bytes(each.id));
+      }
+      statement.setLong(++index, attempt);
+      statement.executeUpdate();
     }
   }
 

@@ -5,6 +5,8 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.sql.Statement;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.regex.Pattern;
@@ -45,17 +47,40 @@ public final class Sql {
     void close() throws SQLException;
   }
 
+  /** Must begin a transaction that ends with {@link #commitIfWhole}. */
+  public static void markBeginning(Connection connection) throws SQLException {
+    if (Dialect.of(connection) == Dialect.MYSQL) {
+      execute(connection, "savepoint floatvalve");
+    }
+  }
+
   /**
-   * Commits, or throws. After an error that the application has caught, PostgreSQL would answer a
-   * COMMIT alone by rolling back. The query before it fails then, and needs no further round trip.
+   * Throws instead of committing if the application has caught an error that ended the transaction.
+   * PostgreSQL would answer the COMMIT by rolling back. After a deadlock, MySQL would commit only
+   * the statements that have followed it.
    */
-  public static void commit(Connection connection) throws SQLException {
-    if (Dialect.of(connection) == Dialect.POSTGRESQL) {
+  public static void commitIfWhole(Connection connection) throws SQLException {
+    Dialect dialect = Dialect.of(connection);
+    if (dialect == Dialect.POSTGRESQL) {
+      // The query fails in an aborted transaction, and needs no round trip of its own.
       try (PreparedStatement statement = connection.prepareStatement("select 1; commit")) {
         statement.execute();
       }
+    } else if (dialect == Dialect.MYSQL) {
+      try {
+        execute(connection, "release savepoint floatvalve");
+      } catch (SQLException e) {
+        throw new SQLTransactionRollbackException(
+            "the transaction has ended early, as after a deadlock or a TRUNCATE", "40000", e);
+      }
     }
     connection.commit();
+  }
+
+  private static void execute(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    }
   }
 
   /** MariaDB's driver adds the user, which changes when the credentials are rotated. */

@@ -57,7 +57,7 @@ public final class JdbcTransactions implements Transactions {
   public <E extends Exception> void run(Work<E> work) throws SQLException, E {
     Transaction outer = current.get();
     if (outer == null) {
-      runNew(work).afterCommit.forEach(Runnable::run);
+      runNew(work, /* check= */ true).afterCommit.forEach(Runnable::run);
       return;
     }
     try {
@@ -68,20 +68,33 @@ public final class JdbcTransactions implements Transactions {
     }
   }
 
-  private <E extends Exception> Transaction runNew(Work<E> work) throws SQLException, E {
+  @Override
+  public <E extends Exception> void runSelfChecking(Work<E> work) throws SQLException, E {
+    runNew(work, /* check= */ false).afterCommit.forEach(Runnable::run);
+  }
+
+  private <E extends Exception> Transaction runNew(Work<E> work, boolean check)
+      throws SQLException, E {
     try (Connection connection = dataSource.getConnection()) {
       boolean autoCommit = connection.getAutoCommit();
       connection.setAutoCommit(false);
       Transaction transaction = new Transaction(connection);
       current.set(transaction);
       try {
+        if (check) {
+          Sql.markBeginning(connection);
+        }
         work.run(transaction.guarded);
         if (transaction.innerFailure != null) {
           throw new SQLTransactionRollbackException(
               "the transaction is rolled back, because a nested inTransaction has failed",
               transaction.innerFailure);
         }
-        Sql.commit(connection);
+        if (check) {
+          Sql.commitIfWhole(connection);
+        } else {
+          connection.commit();
+        }
       } catch (Throwable e) { // the code of the application can throw anything
         try (Sql.Restore unused = () -> rollBack(connection, autoCommit)) {
           throw e;

@@ -26,4 +26,7 @@ public interface Transactions {
 
   /** Runs work in the current transaction, or else in a new one. Any exception rolls back. */
   <E extends Exception> void run(Work<E> work) throws SQLException, E;
+
+  /** Runs work that checks by itself whether its new transaction has survived. */
+  <E extends Exception> void runSelfChecking(Work<E> work) throws SQLException, E;
 }

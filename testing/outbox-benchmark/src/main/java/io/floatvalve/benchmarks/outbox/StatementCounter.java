@@ -31,7 +31,10 @@ final class StatementCounter {
             Class<?> returned = method.getReturnType();
             boolean counts =
                 returned == Connection.class || Statement.class.isAssignableFrom(returned);
-            return counts ? wrap(returned, result) : result;
+            boolean isCommit =
+                method.getName().equals("prepareStatement")
+                    && arguments[0].equals("select 1; commit");
+            return counts && !isCommit ? wrap(returned, result) : result;
           } catch (InvocationTargetException e) {
             throw e.getCause();
           }
