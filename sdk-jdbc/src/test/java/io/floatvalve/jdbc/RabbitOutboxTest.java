@@ -6,6 +6,7 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
@@ -158,9 +159,13 @@ final class RabbitOutboxTest {
           messaging.consumer(stream).subscription(reader).streamOffset("first").start(handler);
     }
     var unnamed = outbox.<byte[]>inbox((delivery, connection) -> calls.add("unnamed"));
-    try (var unused = messaging.consumer(stream).streamOffset("first").start(unnamed)) {
-      eventually().until(() -> messaging.explain().contains("subscription(...)"));
-    }
+    CompletableFuture<Throwable> error = new CompletableFuture<>();
+    var unusedToo =
+        messaging
+            .consumer(stream)
+            .streamOffset("first")
+            .start(delivery -> error.complete(catchThrowable(() -> unnamed.handle(delivery))));
+    assertThat(error.get()).hasMessageContaining("subscription(...)");
     var ofQueue = outbox.<byte[]>inbox((delivery, connection) -> calls.add("queue"));
     for (var each :
         List.of(messaging.consumer(queue), messaging.consumer(queue).subscription("c"))) {

@@ -168,9 +168,15 @@ abstract class RelayContract extends OutboxFixture {
     commit(numbered("a", 2_300));
     eventually().until(() -> database.count("floatvalve_outbox where error is not null") == 1);
 
-    database.execute("update floatvalve_outbox set attempts = 20 where error is not null");
+    eventually()
+        .until(
+            () -> {
+              // An attempt that was running may have set a long pause.
+              database.execute(
+                  "update floatvalve_outbox set attempts = 20, retry_at = 1 where retry_at > 0");
+              return database.count("floatvalve_outbox where retry_at = 0") < 1_000;
+            });
 
-    eventually().until(() -> database.count("floatvalve_outbox where retry_at = 0") < 1_000);
     commit("b:1");
     eventually().until(() -> arrived("orders").equals(List.of("b:1")));
     database.execute("delete from floatvalve_outbox where retry_at > 0");

@@ -352,6 +352,11 @@ public final class InboundDelivery extends KeyOrder.KeyedEntry implements BackOf
     return state <= CLAIMED;
   }
 
+  /** Returns whether the {@code handlerTimeout} has ended this attempt. */
+  public boolean hasTimedOut() {
+    return timedOut;
+  }
+
   /** Returns whether it is decided that the handler may receive this message again. */
   public boolean comesAgain() {
     FailureDecision made = decision;

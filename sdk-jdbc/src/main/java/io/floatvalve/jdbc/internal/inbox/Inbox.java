@@ -218,9 +218,9 @@ public final class Inbox<T> implements BatchHandler<T> {
         throw new SQLTransactionRollbackException(
             "the database has rolled the transaction back while the handler ran");
       }
-      if (received.stream().anyMatch(each -> each.decision() != null)) {
+      if (received.stream().anyMatch(InboundDelivery::hasTimedOut)) {
         throw new SQLTransactionRollbackException(
-            "the attempt has already failed, as after the handlerTimeout, so it must not commit");
+            "the handlerTimeout has ended this attempt, so it must not commit");
       }
       commits = true;
     }

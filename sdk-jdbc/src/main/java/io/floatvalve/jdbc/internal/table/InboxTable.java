@@ -129,13 +129,12 @@ public final class InboxTable {
 
   /** Deletes some of the rows that have expired. Returns whether more may be left. */
   public boolean deleteSomeExpired() throws SQLException {
-    String oldest =
-        "floatvalve_inbox where expires < %s order by expires limit %s"
-            .formatted(database.dialect().now, ROWS_PER_STATEMENT);
+    String expired = "floatvalve_inbox where expires < " + database.dialect().now;
+    String oldest = expired + " order by expires limit " + ROWS_PER_STATEMENT;
     String sql =
         switch (database.dialect()) {
           case MYSQL -> "delete from " + oldest;
-          case H2 -> "delete from floatvalve_inbox where id in (select id from " + oldest + ")";
+          case H2 -> "delete from " + expired + " fetch first " + ROWS_PER_STATEMENT + " rows only";
           // Skipping lets instances that expire at the same time share the work.
           case POSTGRESQL ->
               "delete from floatvalve_inbox where id = any(array(select id from "
