@@ -83,6 +83,12 @@ public final class DatabaseNode implements AutoCloseable {
     eventually().until(() -> processes.alive().findAny().isEmpty());
   }
 
+  /** Kills all processes of the server with SIGKILL. What was committed survives. */
+  public void kill() throws IOException {
+    pause(); // or PostgreSQL could start a process that the kill would miss
+    processes.kill();
+  }
+
   /** Starts the stopped server, and returns when it accepts connections. */
   public void restart() throws IOException {
     Process server = launch(product.startCommand(folder.resolve("data"), port));

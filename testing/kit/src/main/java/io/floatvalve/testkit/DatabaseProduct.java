@@ -6,7 +6,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The commands that run a database server from Debian or conda-forge, without its service. */
+/**
+ * The commands that run a database server from Debian or conda-forge, without its service. A commit
+ * waits for the operating system, but not for the disk, so it survives a kill of the server.
+ */
 public enum DatabaseProduct {
   /** Its administrator is {@code root}, and 50 of its connections are reserved for that user. */
   POSTGRESQL {
@@ -50,7 +53,7 @@ public enum DatabaseProduct {
           "--port=" + port,
           "--bind-address=127.0.0.1",
           "--socket=" + data.resolve("socket"),
-          "--innodb-flush-log-at-trx-commit=0");
+          "--innodb-flush-log-at-trx-commit=2");
     }
   },
 
@@ -77,7 +80,7 @@ public enum DatabaseProduct {
           "--mysqlx=off",
           "--performance-schema=off",
           "--skip-log-bin",
-          "--innodb-flush-log-at-trx-commit=0");
+          "--innodb-flush-log-at-trx-commit=2");
     }
   };
 
