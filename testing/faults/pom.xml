@@ -33,6 +33,10 @@
     </dependency>
     <dependency>
       <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-jdbc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-testing-kit</artifactId>
       <version>${project.version}</version>
     </dependency>
@@ -43,6 +47,25 @@
     <dependency>
       <groupId>org.apache.pulsar</groupId>
       <artifactId>pulsar-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.mysql</groupId>
+      <artifactId>mysql-connector-j</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>

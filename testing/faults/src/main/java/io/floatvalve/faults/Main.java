@@ -7,6 +7,7 @@ import io.floatvalve.faults.backlog.GrowingPrefetchScenario;
 import io.floatvalve.faults.backlog.NodeCrashesScenario;
 import io.floatvalve.faults.backlog.PausedBatchesScenario;
 import io.floatvalve.faults.backlog.PausedInstanceScenario;
+import io.floatvalve.faults.books.BooksScenario;
 import io.floatvalve.faults.broker.BrokerType;
 import io.floatvalve.faults.deployments.DeploymentsScenario;
 import io.floatvalve.faults.heap.SmallHeapScenario;
@@ -53,6 +54,7 @@ import picocli.CommandLine.Option;
       "  paused_instance --episodes 24 --parallel 6",
       "  paused_batches --episodes 6",
       "  partial --episodes 50             a network partition needs root and nftables",
+      "  books --episodes 20               needs the databases: see testing/bin/install-*",
       "  idle --seconds 300",
       "  small_heap                        needs Linux and taskset",
       "  steady --minutes 70",
@@ -71,6 +73,13 @@ final class Main implements Callable<Integer> {
 
   @Option(names = "--broker", description = "The broker to test: ${COMPLETION-CANDIDATES}.")
   private BrokerType broker = BrokerType.RABBIT;
+
+  @Option(
+      names = "--database",
+      split = ",",
+      description = "The databases that the episodes use in turn.")
+  private List<BooksScenario.Database> databases =
+      new ArrayList<>(List.of(BooksScenario.Database.values()));
 
   @Option(names = "--messages", description = "The run publishes at least this number of messages.")
   private long messages = 1_000_000;
@@ -222,6 +231,7 @@ final class Main implements Callable<Integer> {
       case NODE_CRASHES -> new NodeCrashesScenario();
       case PAUSED_INSTANCE -> new PausedInstanceScenario();
       case PAUSED_BATCHES -> new PausedBatchesScenario();
+      case BOOKS -> new BooksScenario(broker, databases);
       case IDLE -> new IdleScenario(broker, requireNonNullElse(seconds, 300));
       case SMALL_HEAP -> new SmallHeapScenario(broker, requireNonNullElse(seconds, 60));
       case STEADY -> new SteadyScenario(minutes);

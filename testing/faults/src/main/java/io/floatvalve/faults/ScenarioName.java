@@ -15,6 +15,7 @@ enum ScenarioName {
   NODE_CRASHES("seed episodes only repeat", 1),
   PAUSED_INSTANCE("seed episodes only repeat parallel", 16),
   PAUSED_BATCHES("seed episodes only repeat parallel", 16),
+  BOOKS("broker database seed episodes only repeat", 1),
   IDLE("broker seconds", 1),
   SMALL_HEAP("broker seconds only repeat", 1),
   STEADY("minutes", 1);
