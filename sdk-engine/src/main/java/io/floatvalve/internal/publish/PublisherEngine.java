@@ -260,6 +260,16 @@ public final class PublisherEngine implements AutoCloseable {
     return publish(create(message, intended, now, !settings.timeoutIsDeadline()), null);
   }
 
+  /**
+   * Publishes a message whose callbacks run under the lock, and so must only pass the outcome on.
+   */
+  CompletableFuture<PublishOutcome> publishHidden(Message message, long intendedNanos) {
+    long now = System.nanoTime();
+    PendingPublish pending = create(message, intendedNanos, now, !settings.timeoutIsDeadline());
+    pending.setHidden(true);
+    return publish(pending, null);
+  }
+
   /** Publishes a message that is part of a handler's work. */
   PendingPublish publishFor(HandlerPublishes.Share share, Message message, long intendedNanos) {
     long now = System.nanoTime();

@@ -24,18 +24,21 @@ public final class RelayPublisher {
 
   private final PublisherEngine engine;
   private final OutboxSupport support;
-  private final Publisher<byte[]> publisher;
+  private final @Nullable Publisher<byte[]> intercepted;
   private volatile long lateMessageNanos = System.nanoTime() - RECENT_NANOS;
 
   RelayPublisher(PublisherEngine engine, OutboxSupport support, @Nullable Interceptor interceptor) {
     this.engine = engine;
     this.support = support;
     var bytes = new ValueEncoder<>(engine.toString(), Codec.bytes(), null, null);
-    this.publisher = new CodecPublisher<>(settings().address().name(), engine, bytes, interceptor);
+    this.intercepted =
+        interceptor == null
+            ? null
+            : new CodecPublisher<>(settings().address().name(), engine, bytes, interceptor);
   }
 
   /**
-   * Blocks while the send queue is full.
+   * Blocks while the send queue is full. A callback of the result must never block.
    *
    * @param calledNanos when the application gave the message to the outbox
    * @return null if the message needs the application's own settings for the client library, and
@@ -48,7 +51,12 @@ public final class RelayPublisher {
       lateMessageNanos = now;
     }
     Message message = support.attach(stored);
-    return message == null ? null : publisher.publishAsync(message, calledNanos);
+    if (message == null) {
+      return null;
+    }
+    return intercepted == null
+        ? engine.publishHidden(message, calledNanos)
+        : intercepted.publishAsync(message, calledNanos);
   }
 
   /** Returns the name under which its latencies are logged. */

@@ -67,7 +67,7 @@ public final class PendingPublish extends CompletableFuture<PublishOutcome>
   long decidedNanos;
   int partition = NO_PARTITION;
   boolean timeoutRestarts; // whenever an earlier message is confirmed; see PublishTimeouts
-  boolean hidden; // the application never sees this future, so it has no callbacks
+  boolean hidden; // the application never sees this future, so it needs no dispatcher
   boolean sharesPayload; // see PublisherMemory.tryShare
   boolean keepsJvmAlive; // see JvmKeepAlive
   boolean callerWaits; // it comes from the blocking `publish` or `request`

@@ -9,7 +9,7 @@ import io.floatvalve.internal.consume.state.InboundDelivery;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.util.HandlerPublishes;
 import io.floatvalve.jdbc.internal.table.InboxTable;
-import io.floatvalve.jdbc.internal.table.InboxTable.Entry;
+import io.floatvalve.jdbc.internal.table.InboxTable.Fingerprint;
 import io.floatvalve.jdbc.internal.transaction.Transactions;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -58,7 +58,7 @@ public final class Inbox<T> implements BatchHandler<T> {
     }
   }
 
-  private record Candidate<T>(Entry entry, String messageId, Delivery<T> delivery) {}
+  private record Candidate<T>(Fingerprint entry, String messageId, Delivery<T> delivery) {}
 
   private final InboxTable table;
   private final Transactions transactions;
@@ -115,7 +115,7 @@ public final class Inbox<T> implements BatchHandler<T> {
     Map<UUID, Candidate<T>> all = new LinkedHashMap<>();
     for (Delivery<T> delivery : deliveries) {
       String id = messageId(delivery);
-      Entry entry = readers.entry(delivery, inbound(delivery).settings().group(), id);
+      Fingerprint entry = readers.entry(delivery, inbound(delivery).settings().group(), id);
       Candidate<T> earlier = all.putIfAbsent(entry.id(), new Candidate<>(entry, id, delivery));
       if (earlier != null) {
         requireContent(earlier, entry.content());
@@ -152,7 +152,7 @@ public final class Inbox<T> implements BatchHandler<T> {
   }
 
   private void removeKnown(Map<UUID, Candidate<T>> fresh) throws SQLException {
-    List<Entry> entries = fresh.values().stream().map(Candidate::entry).toList();
+    List<Fingerprint> entries = fresh.values().stream().map(Candidate::entry).toList();
     Map<UUID, Long> known = new HashMap<>();
     transactions.<RuntimeException>runSelfChecking(
         connection -> known.putAll(table.contents(connection, entries)));
@@ -186,7 +186,7 @@ public final class Inbox<T> implements BatchHandler<T> {
   /** One transaction. */
   private final class Attempt {
     final long number = ThreadLocalRandom.current().nextLong();
-    final List<Entry> entries;
+    final List<Fingerprint> entries;
     final List<InboundDelivery> received;
     final List<InboxDelivery<T>> deliveries;
     boolean inserted;

@@ -4,7 +4,7 @@ import io.floatvalve.Delivery;
 import io.floatvalve.internal.BrokerMessaging;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.spi.BrokerKind;
-import io.floatvalve.jdbc.internal.table.InboxTable.Entry;
+import io.floatvalve.jdbc.internal.table.InboxTable.Fingerprint;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,10 +24,10 @@ public final class Readers {
     this.scope = messaging.scope();
   }
 
-  Entry entry(Delivery<?> delivery, @Nullable String subscription, String messageId) {
+  Fingerprint entry(Delivery<?> delivery, @Nullable String subscription, String messageId) {
     BrokerKind kind = messaging.brokerKind();
     boolean queues = kind == BrokerKind.RABBITMQ || kind == BrokerKind.RABBITMQ_IN_MEMORY;
-    return Entry.of(
+    return Fingerprint.of(
         scope,
         queues ? delivery.source() : shortName(delivery.source()),
         Objects.toString(queues ? readerOfStream(delivery, subscription) : subscription, ""),

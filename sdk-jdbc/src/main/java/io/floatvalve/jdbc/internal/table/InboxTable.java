@@ -22,11 +22,12 @@ public final class InboxTable {
    * @param id 128 bits of the hash of its broker, its source, its subscription and its ID
    * @param content a hash of its payload
    */
-  public record Entry(UUID id, long content) {
-    public static Entry of(
+  public record Fingerprint(UUID id, long content) {
+    public static Fingerprint of(
         String broker, String source, String subscription, String messageId, byte[] payload) {
       ByteBuffer hash = Hashes.of(broker, source, subscription, messageId);
-      return new Entry(new UUID(hash.getLong(), hash.getLong()), Hashes.of(payload).getLong());
+      return new Fingerprint(
+          new UUID(hash.getLong(), hash.getLong()), Hashes.of(payload).getLong());
     }
   }
 
@@ -44,20 +45,21 @@ public final class InboxTable {
    *
    * @param attempt a random number that identifies this transaction
    */
-  public boolean insert(Connection connection, Collection<Entry> entries, long attempt)
+  public boolean insert(Connection connection, Collection<Fingerprint> entries, long attempt)
       throws SQLException {
     Database.Layout layout = database.layoutForCaller();
     String values = "(?, ?, ?, " + layout.dialect().now + " + " + retentionMicros + ")";
     // In a common order, two batches rarely deadlock.
-    List<Entry> sorted = entries.stream().sorted((a, b) -> a.id.compareTo(b.id)).toList();
+    List<Fingerprint> sorted = entries.stream().sorted((a, b) -> a.id.compareTo(b.id)).toList();
     for (int from = 0; from < sorted.size(); from += ROWS_PER_STATEMENT) {
-      List<Entry> some = sorted.subList(from, Math.min(sorted.size(), from + ROWS_PER_STATEMENT));
+      List<Fingerprint> some =
+          sorted.subList(from, Math.min(sorted.size(), from + ROWS_PER_STATEMENT));
       String rows =
           table() + " (id, content, attempt, expires) values " + Sql.repeat(values, some.size());
       try (var statement =
           connection.prepareStatement(layout.dialect().insertUnlessPresent(rows))) {
         int index = 0;
-        for (Entry each : some) {
+        for (Fingerprint each : some) {
           statement.setBytes(++index, bytes(each.id));
           statement.setLong(++index, each.content);
           statement.setLong(++index, attempt);
@@ -76,7 +78,7 @@ public final class InboxTable {
   }
 
   /** Returns the content of those entries that have a row. */
-  public Map<UUID, Long> contents(Connection connection, Collection<Entry> entries)
+  public Map<UUID, Long> contents(Connection connection, Collection<Fingerprint> entries)
       throws SQLException {
     String sql =
         "select id, content from "
@@ -86,7 +88,7 @@ public final class InboxTable {
             + ")";
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       int index = 0;
-      for (Entry each : entries) {
+      for (Fingerprint each : entries) {
         statement.setBytes(++index, bytes(each.id));
       }
       Map<UUID, Long> found = new HashMap<>();
@@ -101,7 +103,8 @@ public final class InboxTable {
   }
 
   /** Returns whether the row that this attempt has inserted is still part of the transaction. */
-  public boolean contains(Connection connection, Entry entry, long attempt) throws SQLException {
+  public boolean contains(Connection connection, Fingerprint entry, long attempt)
+      throws SQLException {
     String sql = "select 1 from " + table() + " where id = ? and attempt = ?";
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       statement.setBytes(1, bytes(entry.id));
@@ -113,13 +116,13 @@ public final class InboxTable {
   }
 
   /** Deletes those rows that this attempt has inserted. */
-  public void forget(Connection connection, Collection<Entry> entries, long attempt)
+  public void forget(Connection connection, Collection<Fingerprint> entries, long attempt)
       throws SQLException {
     String ids = Sql.repeat("?", entries.size());
     String sql = "delete from " + table() + " where id in (" + ids + ") and attempt = ?";
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       int index = 0;
-      for (Entry each : entries) {
+      for (Fingerprint each : entries) {
         statement.setBytes(++index, bytes(each.id));
       }
       statement.setLong(++index, attempt);

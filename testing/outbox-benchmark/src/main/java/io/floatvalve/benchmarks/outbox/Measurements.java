@@ -64,7 +64,7 @@ public final class Measurements {
     trials.backlog(scaled(5_000), 200, 2 * scale);
     trials.writers(8 * scale);
     if (rows.contains(Row.BACKLOG)) {
-      Trials.Drain drain = trials.backlog(scaled(10_000), 200, Math.max(2, 5 * scale));
+      Trials.Drain drain = trials.backlog(scaled(30_000), 200, Math.max(2, 5 * scale));
       Figure.print("a backlog with 1,000 keys, messages per second", HIGHEST, drain.rate());
       Figure.print("backlog, ms until the first arrival", drain.firstMillis());
       Figure.print("backlog, out of order", drain.reordered());
