@@ -28,6 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The rules by which the work of a handler happens once. */
+@SuppressWarnings("try") // some consumers are only started and closed
 abstract class InboxContract extends OutboxFixture {
   private Publisher<String> payments;
 

@@ -146,6 +146,7 @@ final class RabbitOutboxTest {
   }
 
   @Test
+  @SuppressWarnings("try") // some consumers are only started and closed
   void readersOfAStream_needASubscriptionEach_whichAQueueIgnores() throws Exception {
     String stream = queue("s", Map.of("x-queue-type", "stream"));
     String queue = queue("q", Map.of());

@@ -1,6 +1,5 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.pulsar.BrokerFixture.from;
 import static io.floatvalve.pulsar.BrokerFixture.pulsarClient;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -41,7 +40,8 @@ final class DeclaredSubscriptionTest {
   void orderedConsumer_starts_whileADeclarationIsSubscribed() throws Exception {
     var shared = pulsarClient(node).newConsumer().subscriptionType(SubscriptionType.Shared);
     try (var declaration = shared.topic(topic).subscriptionName("s").subscribe()) {
-      startBeside(declaration::closeAsync, from(messaging, topic).orderedBy(Message::key));
+      startBeside(
+          declaration::closeAsync, BrokerFixture.from(messaging, topic).orderedBy(Message::key));
     }
   }
 
@@ -74,13 +74,14 @@ final class DeclaredSubscriptionTest {
 
   @Test
   void consumerOfAnotherType_stillThrows_ifTheOtherOneStays() {
-    from(messaging, topic).start(delivery -> {});
+    BrokerFixture.from(messaging, topic).start(delivery -> {});
 
     // If the broker is slow, a consumer starts before its rejection.
     eventually()
         .untilAsserted(
             () ->
-                assertThatThrownBy(() -> from(messaging, topic).ordered().pull().close())
+                assertThatThrownBy(
+                        () -> BrokerFixture.from(messaging, topic).ordered().pull().close())
                     .hasMessageContaining("different type"));
   }
 

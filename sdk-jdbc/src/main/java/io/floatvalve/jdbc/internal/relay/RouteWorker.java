@@ -19,7 +19,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Moves the rows of one route to the broker, in rounds: read from the head, publish, delete.
@@ -280,7 +279,9 @@ public final class RouteWorker {
   private void publish(Row row) throws SQLException {
     byte[] small = row.takeMessage();
     byte[] bytes =
-        small != null ? small : context.withConnection(() -> context.table().largeMessage(row));
+        small != null
+            ? small
+            : context.withConnection(() -> context.table().largeMessage(row)).orElse(null);
     long number = attempts.begin(row);
     if (bytes == null) { // another relay has sent it, or an operator has deleted it
       report(new Result(row, 0, null, null));
@@ -307,11 +308,11 @@ public final class RouteWorker {
     signals.release();
   }
 
-  private @Nullable Void store() throws SQLException {
-    attempts
-        .store(context.table(), publisher.canSend())
-        .forEach((error, rows) -> context.events().rowsFailed(route, error, rows));
-    return null;
+  /** Returns the rows that were marked. */
+  private Map<String, List<Row>> store() throws SQLException {
+    Map<String, List<Row>> marked = attempts.store(context.table(), publisher.canSend());
+    marked.forEach((error, rows) -> context.events().rowsFailed(route, error, rows));
+    return marked;
   }
 
   private void await(long nanos) {

@@ -159,6 +159,7 @@ public final class Database {
         });
   }
 
+  @SuppressWarnings("try") // the resources only restore settings
   private <R> R alone(Sql.Call<R> call) throws SQLException {
     Connection shared = borrowed.get();
     if (shared != null) {

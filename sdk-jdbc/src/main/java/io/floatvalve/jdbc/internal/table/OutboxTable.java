@@ -4,9 +4,9 @@ import java.sql.SQLException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The statements of the relay. A row is <i>fresh</i> while its {@code retry_at} is 0, has
@@ -123,14 +123,14 @@ public final class OutboxTable {
     return "select " + columns + " from " + sorted + " limit " + limit;
   }
 
-  /** Returns null if the row is gone. */
-  public byte @Nullable [] largeMessage(Row row) throws SQLException {
+  /** Returns nothing if the row is gone. */
+  public Optional<byte[]> largeMessage(Row row) throws SQLException {
     List<byte[]> found =
         database.query(
             "select large_message from floatvalve_outbox where id = %s and created = %s"
                 .formatted(row.id(), row.created()),
             each -> Objects.requireNonNullElse(each.getBytes(1), new byte[0]));
-    return found.isEmpty() ? null : found.get(0);
+    return found.stream().findFirst();
   }
 
   /** Returns whether the first fresh row that is not held has at least this age. */

@@ -21,6 +21,7 @@ public final class RowWriter {
   private static final int BYTES_PER_STATEMENT = 512 << 10;
   private static final int ID_LENGTH = 255;
 
+  @SuppressWarnings("ArrayRecordComponent") // rows are never compared
   private record NewRow(long lane, @Nullable String messageId, byte[] bytes) {}
 
   private final Database database;

@@ -31,6 +31,7 @@ public final class Sql {
   }
 
   /** Leaves the connection in the mode in which it was. */
+  @SuppressWarnings("try") // the resource only restores the mode
   static <R> R withAutoCommit(Connection connection, Call<R> call) throws SQLException {
     if (connection.getAutoCommit()) {
       return call.on(connection);

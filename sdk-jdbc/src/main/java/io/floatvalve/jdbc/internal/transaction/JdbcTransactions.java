@@ -73,6 +73,7 @@ public final class JdbcTransactions implements Transactions {
     runNew(work, /* check= */ false).afterCommit.forEach(Runnable::run);
   }
 
+  @SuppressWarnings("try") // the resource only rolls back
   private <E extends Exception> Transaction runNew(Work<E> work, boolean check)
       throws SQLException, E {
     try (Connection connection = dataSource.getConnection()) {
