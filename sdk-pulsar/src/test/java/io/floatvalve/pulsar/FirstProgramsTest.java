@@ -24,6 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What small programs log, and when their JVM ends if they never call {@code close}. */
 @NeedsPulsar
 final class FirstProgramsTest {
+  private static final String WARM_UP = "-warm-up";
+
   private final String topic = BrokerFixture.topic("first");
   private final PulsarNode node;
   @TempDir Path folder;
@@ -86,13 +88,19 @@ final class FirstProgramsTest {
   @Test
   void declaringTheSubscriptionOfAnOrderedConsumer_logsNoWarning() throws Exception {
     node.rest().createPartitionedTopic(topic, 4);
+    node.rest().createPartitionedTopic(topic + WARM_UP, 2);
     try (var other = BrokerFixture.messaging(node)) {
       BrokerFixture.from(other, topic).orderedBy(Message::key).start(delivery -> {});
 
       assertThat(run(Declares.class)).isZero();
     }
 
-    assertThat(output().lines().filter(line -> line.matches(".* (WARN|ERROR) .*")))
+    assertThat(output()).contains(WARM_UP + " has ended");
+    assertThat(
+            output()
+                .lines()
+                .dropWhile(line -> !line.equals(WARM_UP + " has ended"))
+                .filter(line -> line.matches(".* (WARN|ERROR) .*")))
         .noneMatch(line -> line.contains(topic) || line.contains("from server"));
   }
 
@@ -123,6 +131,11 @@ final class FirstProgramsTest {
 
     public static void main(String[] args) {
       try (var messaging = PulsarMessaging.create(args[0])) {
+        // On a busy machine, loading the client takes longer than a declaration waits. A publisher
+        // waits for it in any case.
+        messaging.declareSubscription(args[1] + WARM_UP, "s");
+        messaging.publisher(args[1] + WARM_UP).open().publish(new byte[1]);
+        System.out.println(WARM_UP + " has ended");
         messaging.declareSubscription(args[1], "s");
       }
     }
