@@ -81,8 +81,10 @@ final class MonitoringFilesTest {
   @Test
   void metricsPage_listsTheGaugesOfHealthAndBacklog() throws IOException {
     String page = Files.readString(MonitoringFiles.ALERTS.resolveSibling("../metrics.md"));
+    // The tests of the outbox check its metrics.
+    String withoutOutbox = page.substring(0, page.indexOf("## Outbox and inbox"));
 
-    assertThat(Pattern.compile("(?m)^[|] `(floatvalve[a-z.]+)`").matcher(page).results())
+    assertThat(Pattern.compile("(?m)^[|] `(floatvalve[a-z.]+)`").matcher(withoutOutbox).results())
         .hasSize(4)
         .extracting(each -> "# TYPE " + each.group(1).replace('.', '_') + " gauge")
         .isSubsetOf(lines);
