@@ -3,6 +3,7 @@ package io.floatvalve.jdbc;
 import io.floatvalve.BatchHandler;
 import io.floatvalve.Delivery;
 import io.floatvalve.MessageHandler;
+import io.floatvalve.Messaging;
 import io.floatvalve.MessagingException;
 import io.floatvalve.Outages;
 import io.floatvalve.PublisherBuilder;
@@ -10,6 +11,7 @@ import io.floatvalve.internal.BrokerMessaging;
 import io.floatvalve.internal.base.Daemons;
 import io.floatvalve.internal.consume.failure.ExceptionRules;
 import io.floatvalve.internal.publish.DeferredPublisher;
+import io.floatvalve.jdbc.internal.framework.ManagedOutbox;
 import io.floatvalve.jdbc.internal.inbox.Duplicates;
 import io.floatvalve.jdbc.internal.inbox.Inbox;
 import io.floatvalve.jdbc.internal.inbox.Readers;
@@ -25,6 +27,7 @@ import io.floatvalve.jdbc.internal.table.OutboxTable;
 import io.floatvalve.jdbc.internal.table.Route;
 import io.floatvalve.jdbc.internal.table.RowWriter;
 import io.floatvalve.jdbc.internal.table.Sql;
+import io.floatvalve.jdbc.internal.table.TableCreation;
 import io.floatvalve.jdbc.internal.transaction.JdbcTransactions;
 import io.floatvalve.jdbc.internal.transaction.Transactions;
 import java.sql.SQLException;
@@ -42,20 +45,26 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the parts of an outbox, and is the way in to them. Thread-safe. */
-final class JdbcOutbox implements Outbox {
+final class JdbcOutbox implements Outbox, ManagedOutbox {
   private static final Duration START_WAIT = Duration.ofSeconds(5);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(25);
 
   private final BrokerMessaging messaging;
-  private final Transactions transactions;
+  private final DataSource dataSource;
   private final RelayEvents events = new RelayEvents();
   private final Duplicates duplicates = new Duplicates();
   private final Database database;
   private final InboxTable inboxTable;
   private final Relay relay;
   private final OutboxExtension extension;
+  private volatile Transactions transactions;
 
-  JdbcOutbox(DataSource dataSource, BrokerMessaging messaging, Duration inboxRetention) {
+  JdbcOutbox(
+      DataSource dataSource,
+      BrokerMessaging messaging,
+      Duration inboxRetention,
+      TableCreation creation) {
+    this.dataSource = dataSource;
     this.messaging = messaging;
     this.transactions = new JdbcTransactions(dataSource);
     // Idle threads end, so the pool needs no shutdown.
@@ -67,7 +76,7 @@ final class JdbcOutbox implements Outbox {
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
             Daemons.factory("floatvalve-outbox"));
-    database = new Database(dataSource, threads);
+    database = new Database(dataSource, creation, threads);
     inboxTable = new InboxTable(database, inboxRetention);
     var table = new OutboxTable(database);
     relay = new Relay(table, new LeaseTable(database), threads, events);
@@ -107,7 +116,7 @@ final class JdbcOutbox implements Outbox {
           "%s: the outbox sends all messages for %s with the settings of its first publisher. Give that one the same %s"
               .formatted(deferred.encoder().publisher(), deferred.destination(), ignored));
     }
-    return new StoringPublisher<>(deferred, worker, new RowWriter(database), transactions);
+    return new StoringPublisher<>(deferred, worker, new RowWriter(database), () -> transactions);
   }
 
   @Override
@@ -130,6 +139,12 @@ final class JdbcOutbox implements Outbox {
   }
 
   @Override
+  public <T> BatchHandler<T> inbox(Transactions own, Inbox.Handler<T> handler) {
+    return new Inbox<>(
+        inboxTable, () -> own, new Readers(messaging), duplicates, JdbcOutbox::messageId, handler);
+  }
+
+  @Override
   public <T> BatchHandler<T> batchInbox(BatchInboxHandler<T> handler) {
     return batchInbox(JdbcOutbox::messageId, handler);
   }
@@ -139,7 +154,22 @@ final class JdbcOutbox implements Outbox {
       Function<Delivery<T>, @Nullable String> id, BatchInboxHandler<T> handler) {
     Objects.requireNonNull(handler, "handler");
     return new Inbox<>(
-        inboxTable, transactions, new Readers(messaging), duplicates, id, handler::handle);
+        inboxTable, () -> transactions, new Readers(messaging), duplicates, id, handler::handle);
+  }
+
+  @Override
+  public DataSource dataSource() {
+    return dataSource;
+  }
+
+  @Override
+  public Messaging messaging() {
+    return messaging;
+  }
+
+  @Override
+  public void useTransactions(Transactions transactions) {
+    this.transactions = transactions;
   }
 
   private static @Nullable String messageId(Delivery<?> delivery) {

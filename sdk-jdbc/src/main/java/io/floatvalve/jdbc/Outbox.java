@@ -38,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  * One instance at a time relays each destination. The outbox borrows up to four connections from
  * the pool, each for a few statements, and holds none while it waits for the broker.
  *
+ * <p>With the starter for Spring Boot, each {@code Outbox} bean uses Spring's transactions on its
+ * {@code DataSource}. That includes {@link #inTransaction} and the inbox.
+ *
  * @since 0.11.0
  */
 public interface Outbox extends AutoCloseable {

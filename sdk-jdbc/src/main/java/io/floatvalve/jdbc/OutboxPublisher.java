@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * message without an ID gets a random one. Thread-safe.
  *
  * <p>The methods without a connection join the transaction of the calling thread: that of {@link
- * Outbox#inTransaction}, or of an inbox handler.
+ * Outbox#inTransaction}, of an inbox handler, or of Spring if the outbox is a bean.
  *
  * <p>Each method throws {@link IllegalStateException} unless a transaction is open on the outbox's
  * database, {@link PublishException} for a message that is invalid or too large, and {@link

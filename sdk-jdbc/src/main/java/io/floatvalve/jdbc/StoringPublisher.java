@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Turns the values of one publisher into rows of the caller's transaction. Thread-safe. */
 final class StoringPublisher<T> implements OutboxPublisher<T> {
@@ -23,13 +24,13 @@ final class StoringPublisher<T> implements OutboxPublisher<T> {
   private final ValueEncoder<T> encoder;
   private final RouteWorker worker;
   private final RowWriter writer;
-  private final Transactions transactions;
+  private final Supplier<Transactions> transactions;
 
   StoringPublisher(
       DeferredPublisher<T> deferred,
       RouteWorker worker,
       RowWriter writer,
-      Transactions transactions) {
+      Supplier<Transactions> transactions) {
     this.deferred = deferred;
     this.encoder = deferred.encoder();
     this.worker = worker;
@@ -81,9 +82,9 @@ final class StoringPublisher<T> implements OutboxPublisher<T> {
   }
 
   private Connection currentConnection() {
-    Transactions.Open current = transactions.current();
+    Transactions.Open current = transactions.get().current();
     if (current == null) {
-      throw transactions.missing(toString());
+      throw transactions.get().missing(toString());
     }
     return current.connection();
   }
@@ -99,7 +100,7 @@ final class StoringPublisher<T> implements OutboxPublisher<T> {
 
   private void store(Connection connection, List<StandaloneMessage> messages) {
     Objects.requireNonNull(connection, "connection");
-    Transactions.Open current = transactions.current();
+    Transactions.Open current = transactions.get().owning(connection, toString());
     try {
       String refusal = writer.refusal(connection);
       if (refusal != null) {
@@ -110,7 +111,7 @@ final class StoringPublisher<T> implements OutboxPublisher<T> {
       throw new MessagingException(
           this + ": cannot store a message in the outbox: " + Sql.describe(e), e);
     }
-    if (current != null && current.connection().equals(connection)) {
+    if (current != null) {
       current.afterCommit(worker.afterCommit());
     } else {
       worker.expect(messages.size());

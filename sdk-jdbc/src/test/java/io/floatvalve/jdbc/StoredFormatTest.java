@@ -76,6 +76,7 @@ final class StoredFormatTest extends OutboxFixture {
 
   @Test
   void packages_useOnlyThoseBelowThem() throws Exception {
-    PackageLayers.check("io.floatvalve.jdbc", "monitor", "relay", "inbox", "transaction", "table");
+    PackageLayers.check(
+        "io.floatvalve.jdbc", "framework", "monitor", "relay", "inbox", "transaction", "table");
   }
 }

@@ -24,10 +24,12 @@ final class ArchitectureTest {
           "container",
           "migration",
           "topology",
+          "outbox",
           "listener",
           "argument",
           "connection",
           "properties",
+          "transaction",
           "json");
 
   @Test

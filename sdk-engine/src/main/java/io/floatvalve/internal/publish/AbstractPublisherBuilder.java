@@ -50,6 +50,7 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   private boolean failFast;
   private boolean bestEffort;
   private boolean excludedFromHandlers;
+  private Runnable onCall = () -> {};
 
   /**
    * Creates a builder with the default settings.
@@ -100,6 +101,14 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
    */
   public final void excludeFromHandlers() {
     excludedFromHandlers = true;
+  }
+
+  /**
+   * Sets a task that runs on the caller's thread at each publish. It does not run for {@code
+   * bestEffort}, requests, replies or an outbox.
+   */
+  public final void onCall(Runnable task) {
+    onCall = task;
   }
 
   /** Returns whether this setting has not been set, so that a configured default may apply. */
@@ -192,7 +201,8 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   public Publisher<T> open() {
     publishers.applyOverrides(name, this);
     Interceptor bound = new BrokerEndpoint(publishers.broker(), address, null).bind(interceptor);
-    return new CodecPublisher<>(address.name(), publishers.open(settings()), encoder(), bound);
+    return new CodecPublisher<>(
+        address.name(), publishers.open(settings()), encoder(), bound, onCall);
   }
 
   /** Like {@link #open}, for an outbox. */

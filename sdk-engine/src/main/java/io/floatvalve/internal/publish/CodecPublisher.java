@@ -51,6 +51,7 @@ final class CodecPublisher<T> implements Publisher<T>, RequestPublisher<T>, Repl
   private final ValueEncoder<T> encoder;
   private final @Nullable Interceptor interceptor;
   private final boolean partOfHandlers;
+  private final Runnable onCall;
   private final Function<Message, CompletableFuture<PublishOutcome>> send;
   private final Function<Message, CompletableFuture<PublishOutcome>> sendAwaited;
 
@@ -58,12 +59,14 @@ final class CodecPublisher<T> implements Publisher<T>, RequestPublisher<T>, Repl
       String destination,
       PublisherEngine engine,
       ValueEncoder<T> encoder,
-      @Nullable Interceptor interceptor) {
+      @Nullable Interceptor interceptor,
+      Runnable onCall) {
     this.destination = destination;
     this.engine = engine;
     this.encoder = encoder;
     this.interceptor = interceptor;
     this.partOfHandlers = engine.settings().partOfHandlers();
+    this.onCall = partOfHandlers ? onCall : () -> {};
     this.send = engine::publish;
     this.sendAwaited = engine::publishAwaited;
   }
@@ -80,6 +83,7 @@ final class CodecPublisher<T> implements Publisher<T>, RequestPublisher<T>, Repl
 
   @Override
   public void publish(Message message) {
+    onCall.run();
     if (await(message, intercept(message, sendAwaited)) instanceof Unconfirmed unconfirmed) {
       throw new PublishException(List.of(unconfirmed));
     }
@@ -93,6 +97,7 @@ final class CodecPublisher<T> implements Publisher<T>, RequestPublisher<T>, Repl
 
   @Override
   public void publishAll(Iterable<? extends T> values) {
+    onCall.run();
     Iterator<Message> messages = encodeAll(Objects.requireNonNull(values, "values"));
     SharedDeadline deadline = new SharedDeadline();
     Deque<Published> open = new ArrayDeque<>();
@@ -193,12 +198,14 @@ final class CodecPublisher<T> implements Publisher<T>, RequestPublisher<T>, Repl
 
   @Override
   public CompletableFuture<PublishOutcome> publishAsync(Message message) {
+    onCall.run();
     HandlerPublishes call = callOfHandler();
     return call == null ? intercept(message, send) : publishFor(call, message, System.nanoTime());
   }
 
   @Override
   public CompletableFuture<PublishOutcome> publishAsync(Message message, long intendedNanoTime) {
+    onCall.run();
     HandlerPublishes call = callOfHandler();
     return call == null
         ? intercept(message, sent -> engine.publish(sent, intendedNanoTime))

@@ -34,7 +34,8 @@ public final class RelayPublisher {
     this.intercepted =
         interceptor == null
             ? null
-            : new CodecPublisher<>(settings().address().name(), engine, bytes, interceptor);
+            : new CodecPublisher<>(
+                settings().address().name(), engine, bytes, interceptor, () -> {});
   }
 
   /**

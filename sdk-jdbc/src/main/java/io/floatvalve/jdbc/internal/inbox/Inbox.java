@@ -23,6 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,7 +62,7 @@ public final class Inbox<T> implements BatchHandler<T> {
   private record Candidate<T>(Fingerprint entry, String messageId, Delivery<T> delivery) {}
 
   private final InboxTable table;
-  private final Transactions transactions;
+  private final Supplier<Transactions> transactions;
   private final Readers readers;
   private final Duplicates duplicates;
   private final Function<Delivery<T>, @Nullable String> idOf;
@@ -69,7 +70,7 @@ public final class Inbox<T> implements BatchHandler<T> {
 
   public Inbox(
       InboxTable table,
-      Transactions transactions,
+      Supplier<Transactions> transactions,
       Readers readers,
       Duplicates duplicates,
       Function<Delivery<T>, @Nullable String> idOf,
@@ -84,11 +85,12 @@ public final class Inbox<T> implements BatchHandler<T> {
 
   @Override
   public void handle(List<Delivery<T>> deliveries) throws Exception {
-    if (transactions.current() != null) {
+    if (transactions.get().current() != null) {
       throw new IllegalStateException(
           "the inbox must begin its own transaction, so that it can acknowledge after the commit,"
               + " but this thread already has one");
     }
+    table.awaitDatabase();
     InboundDelivery first = inbound(deliveries.get(0));
     try {
       Map<UUID, Candidate<T>> fresh = distinct(deliveries);
@@ -154,8 +156,7 @@ public final class Inbox<T> implements BatchHandler<T> {
   private void removeKnown(Map<UUID, Candidate<T>> fresh) throws SQLException {
     List<Fingerprint> entries = fresh.values().stream().map(Candidate::entry).toList();
     Map<UUID, Long> known = new HashMap<>();
-    transactions.<RuntimeException>runSelfChecking(
-        connection -> known.putAll(table.contents(connection, entries)));
+    transactions.get().runOwn(connection -> known.putAll(table.contents(connection, entries)));
     if (known.isEmpty()) {
       throw new SQLTransactionRollbackException(
           "a row of the inbox has vanished, perhaps because it has just expired");
@@ -168,7 +169,7 @@ public final class Inbox<T> implements BatchHandler<T> {
   private boolean tryHandle(List<Candidate<T>> batch, boolean alone) throws Exception {
     Attempt attempt = new Attempt(batch);
     try {
-      transactions.runSelfChecking(attempt::work);
+      transactions.get().runChecked(attempt::work, attempt::check);
     } catch (Rollback e) {
       attempt.failed(e, each -> alone);
       if (attempt.inserted && !alone) {
@@ -209,6 +210,9 @@ public final class Inbox<T> implements BatchHandler<T> {
       if (deliveries.stream().anyMatch(InboxDelivery::rollsBack)) {
         throw new Rollback();
       }
+    }
+
+    void check(Connection connection) throws SQLException {
       HandlerPublishes publishes = HandlerPublishes.ofThisThread();
       if (publishes != null) {
         publishes.awaitConfirms(); // after the commit, a retry would not publish them again
@@ -232,8 +236,7 @@ public final class Inbox<T> implements BatchHandler<T> {
     void failed(Throwable failure, Predicate<InboxDelivery<T>> keepsDecision) {
       try {
         if (inserted && !commits) {
-          transactions.<RuntimeException>runSelfChecking(
-              connection -> table.forget(connection, entries, number));
+          transactions.get().runOwn(connection -> table.forget(connection, entries, number));
         }
       } catch (SQLException | RuntimeException e) {
         failure.addSuppressed(e);

@@ -39,13 +39,15 @@ public final class Database {
   }
 
   private final DataSource dataSource;
+  private final TableCreation creation;
   private final Executor threads;
   private volatile @Nullable Layout layout;
 
   @SuppressWarnings("ThreadLocalUsage") // each database has its own
   private final ThreadLocal<@Nullable Connection> borrowed = new ThreadLocal<>();
 
-  public Database(DataSource dataSource, Executor threads) {
+  public Database(DataSource dataSource, TableCreation creation, Executor threads) {
+    this.creation = creation;
     this.dataSource = dataSource;
     this.threads = threads;
   }
@@ -88,7 +90,7 @@ public final class Database {
     Layout known = layout;
     if (known == null) {
       try (Connection connection = dataSource.getConnection()) {
-        known = Sql.withAutoCommit(connection, Database::inspect);
+        known = Sql.withAutoCommit(connection, this::inspect);
       }
       layout = known;
     }
@@ -99,17 +101,24 @@ public final class Database {
     return layout().dialect;
   }
 
-  private static Layout inspect(Connection connection) throws SQLException {
+  MessagingException missingTable(Dialect dialect) {
+    return Schema.missing(dialect, creation.advice());
+  }
+
+  private Layout inspect(Connection connection) throws SQLException {
     Dialect dialect = Dialect.of(connection);
-    if (!Schema.exists(connection)) {
-      throw Schema.missing(dialect);
+    String url = Sql.urlWithoutCredentials(connection);
+    if (creation.appliesTo().test(url)) {
+      boolean unused = Schema.createIfMissing(connection);
+    } else if (!Schema.exists(connection)) {
+      throw missingTable(dialect);
     }
     try (Statement statement = connection.createStatement();
         ResultSet schema = statement.executeQuery(dialect.schemaQuery)) {
       schema.next();
       return new Layout(
           dialect,
-          Sql.urlWithoutCredentials(connection),
+          url,
           schema.getString(1),
           connection.getTransactionIsolation() == Connection.TRANSACTION_READ_UNCOMMITTED);
     }

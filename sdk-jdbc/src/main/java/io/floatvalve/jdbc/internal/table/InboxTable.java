@@ -39,6 +39,11 @@ public final class InboxTable {
     this.retentionMicros = retention.toNanos() / 1_000;
   }
 
+  /** Must precede a transaction, because the first look at the database needs a connection too. */
+  public void awaitDatabase() throws SQLException {
+    var unused = database.layoutForCaller();
+  }
+
   /**
    * Waits for open transactions with the same IDs. Returns false if a row exists, and the caller
    * must then roll back.

@@ -99,7 +99,7 @@ public final class RowWriter {
       statement.executeUpdate();
     } catch (SQLException e) {
       if (Dialect.isMissingTable(e)) {
-        throw Schema.missing(layout.dialect());
+        throw database.missingTable(layout.dialect());
       }
       throw e;
     }

@@ -28,7 +28,7 @@ public final class Schema {
     }
   }
 
-  private static boolean createIfMissing(Connection connection) throws SQLException {
+  static boolean createIfMissing(Connection connection) throws SQLException {
     Dialect dialect = Dialect.of(connection);
     if (exists(connection)) {
       return false;
@@ -69,11 +69,12 @@ public final class Schema {
     }
   }
 
-  static MessagingException missing(Dialect dialect) {
+  static MessagingException missing(Dialect dialect, String advice) {
     return new MessagingException(
         "A table of the outbox is missing. Add the script "
             + dialect.script()
-            + " from floatvalve-jdbc to your migrations, or call Outbox.createTables(dataSource)",
+            + " from floatvalve-jdbc to your migrations, or "
+            + advice,
         null);
   }
 

@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
  * Keeps the application from ending a transaction that the outbox has begun. An early commit would
  * store the row of the inbox without the rest of the work, and the retry would then be skipped.
  */
-final class GuardedConnection implements InvocationHandler {
+public final class GuardedConnection implements InvocationHandler {
   private final Connection target;
 
   private GuardedConnection(Connection target) {
     this.target = target;
   }
 
-  static Connection of(Connection target) {
+  public static Connection of(Connection target) {
     return (Connection)
         Proxy.newProxyInstance(
             GuardedConnection.class.getClassLoader(),

@@ -46,6 +46,12 @@ public final class JdbcTransactions implements Transactions {
   }
 
   @Override
+  public @Nullable Open owning(Connection connection, String publisher) {
+    Transaction open = current.get();
+    return open != null && open.guarded.equals(connection) ? open : null;
+  }
+
+  @Override
   public RuntimeException missing(String publisher) {
     return new IllegalStateException(
         publisher
@@ -69,8 +75,14 @@ public final class JdbcTransactions implements Transactions {
   }
 
   @Override
-  public <E extends Exception> void runSelfChecking(Work<E> work) throws SQLException, E {
-    runNew(work, /* check= */ false).afterCommit.forEach(Runnable::run);
+  public <E extends Exception> void runChecked(Work<E> work, Work<RuntimeException> check)
+      throws SQLException, E {
+    Work<E> both =
+        connection -> {
+          work.run(connection);
+          check.run(connection);
+        };
+    runNew(both, /* check= */ false).afterCommit.forEach(Runnable::run);
   }
 
   @SuppressWarnings("try") // the resource only rolls back

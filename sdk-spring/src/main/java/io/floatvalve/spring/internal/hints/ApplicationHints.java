@@ -29,6 +29,8 @@ import org.springframework.util.ClassUtils;
  * its publisher beans, and the exceptions that its properties name.
  */
 final class ApplicationHints implements BeanFactoryInitializationAotProcessor {
+  private static final String OUTBOX_PUBLISHER = "io.floatvalve.jdbc.OutboxPublisher";
+
   @Override
   public BeanFactoryInitializationAotContribution processAheadOfTime(
       ConfigurableListableBeanFactory beans) {
@@ -38,15 +40,21 @@ final class ApplicationHints implements BeanFactoryInitializationAotProcessor {
   private static void register(ReflectionHints hints, ConfigurableListableBeanFactory beans) {
     ClassLoader loader = beans.getBeanClassLoader();
     List<Class<?>> called = SpringRabbitHints.calledTypes(loader);
+    List<Class<?>> publishers =
+        ClassUtils.isPresent(OUTBOX_PUBLISHER, loader)
+            ? List.of(Publisher.class, ClassUtils.resolveClassName(OUTBOX_PUBLISHER, loader))
+            : List.of(Publisher.class);
     for (String name : beans.getBeanDefinitionNames()) {
       ResolvableType declared = RegisteredBean.of(beans, name).getBeanType();
       Class<?> type = ClassUtils.getUserClass(declared.toClass());
       for (Method each : ListenerRegistry.annotatedMethods(type).keySet()) {
         registerListener(hints, type, each, loader);
       }
-      ResolvableType payload = declared.as(Publisher.class).getGeneric(0);
-      if (payload.resolve() != null) {
-        JsonHints.register(hints, payload.getType(), loader);
+      for (Class<?> publisher : publishers) {
+        ResolvableType payload = declared.as(publisher).getGeneric(0);
+        if (payload.resolve() != null) {
+          JsonHints.register(hints, payload.getType(), loader);
+        }
       }
       if (called.stream().anyMatch(each -> each.isAssignableFrom(type))) {
         hints.registerType(type, INVOKE_PUBLIC_METHODS);

@@ -30,6 +30,7 @@ final class StarterHints implements RuntimeHintsRegistrar {
   private static final List<String> OPTIONAL_TYPES =
       List.of(
           "com.fasterxml.jackson.databind.ObjectMapper",
+          "io.floatvalve.jdbc.Outbox",
           "io.floatvalve.micrometer.ObservationInterceptor",
           "io.floatvalve.opentelemetry.TracingInterceptor",
           "io.floatvalve.pulsar.PulsarMessaging",
@@ -41,11 +42,26 @@ final class StarterHints implements RuntimeHintsRegistrar {
           "jakarta.validation.Validator",
           "javax.sql.DataSource",
           "org.springframework.amqp.support.converter.MessageConverter",
+          "org.springframework.transaction.support.TransactionSynchronizationManager",
           "tools.jackson.databind.json.JsonMapper");
+
+  /** The inbox calls their method {@code getDataSource} by its name. */
+  private static final List<String> TRANSACTION_MANAGERS =
+      List.of(
+          "org.springframework.jdbc.datasource.DataSourceTransactionManager",
+          "org.springframework.orm.jpa.JpaTransactionManager");
 
   @Override
   public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
     OPTIONAL_TYPES.forEach(each -> hints.reflection().registerTypeIfPresent(loader, each));
+    for (String each : TRANSACTION_MANAGERS) {
+      hints
+          .reflection()
+          .registerTypeIfPresent(
+              loader,
+              each,
+              type -> type.withMethod("getDataSource", List.of(), ExecutableMode.INVOKE));
+    }
     Stream.of(
             FloatvalveProperties.class,
             ConsumerProperties.class,

@@ -1,9 +1,11 @@
 package io.floatvalve.spring.internal.properties;
 
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.convert.DurationUnit;
 
 /**
  * The properties {@code floatvalve.*}, except those of consumers, publishers and the latency log.
@@ -29,6 +31,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     on Floatvalve's consumers. If it is empty, the class of their container factory decides
  * @param failOnUnusedProperties whether the start fails if no consumer or publisher has used one of
  *     their properties. By default it does, unless {@code rabbitListeners} is false
+ * @param jdbc the properties {@code floatvalve.jdbc.*}
  * @param metrics the properties {@code floatvalve.metrics.*}
  */
 @ConfigurationProperties("floatvalve")
@@ -44,9 +47,30 @@ public record FloatvalveProperties(
     @DefaultValue("25s") Duration closeTimeout,
     @DefaultValue("") String rabbitListeners,
     @Nullable Boolean failOnUnusedProperties,
+    @DefaultValue Jdbc jdbc,
     @DefaultValue Metrics metrics) {
 
   public static final String RABBIT_LISTENERS = "floatvalve.rabbit-listeners";
+
+  /**
+   * The properties {@code floatvalve.jdbc.*}, for the starter's {@code Outbox} bean.
+   *
+   * @param enabled {@code false} leaves out the bean. Only a condition reads it
+   * @param initializeSchema in which databases the outbox creates missing tables
+   * @param inboxRetention how long the inbox remembers a message
+   */
+  public record Jdbc(
+      @DefaultValue("true") String enabled,
+      @DefaultValue("embedded") InitializeSchema initializeSchema,
+      @DefaultValue("7d") @DurationUnit(ChronoUnit.DAYS) Duration inboxRetention) {}
+
+  /** The same choices as in Spring Boot's {@code spring.sql.init.mode}. */
+  public enum InitializeSchema {
+    /** Only in a database in memory. */
+    EMBEDDED,
+    ALWAYS,
+    NEVER
+  }
 
   /**
    * The properties {@code floatvalve.metrics.*}.
