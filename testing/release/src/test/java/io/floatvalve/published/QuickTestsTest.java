@@ -15,7 +15,8 @@ final class QuickTestsTest {
 
   /** The POMs for Spring do not inherit from the top one. */
   @ParameterizedTest
-  @ValueSource(strings = {".", "testing/spring/orders", "testing/spring/migration"})
+  @ValueSource(
+      strings = {".", "testing/spring/orders", "testing/spring/migration", "testing/spring/outbox"})
   void maven_selectsTheSameTestsAsCheck(String module) throws IOException {
     Matcher tags =
         Pattern.compile("quick_tests\\(\\).*'--include-tag=(.*)'")

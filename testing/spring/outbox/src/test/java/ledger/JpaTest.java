@@ -1,0 +1,19 @@
+package ledger;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.springframework.orm.jpa.JpaTransactionManager;
+
+class JpaTest extends InboxContract {
+  @Test
+  void entityListener_canPublishDuringTheFlushOfTheCommit() {
+    assertThat(manager).isInstanceOf(JpaTransactionManager.class);
+    Booking booking = new Booking("a");
+    booking.whenInserted = () -> receipts.publish("a");
+
+    books.add(booking);
+
+    assertBookedOnce("a");
+  }
+}

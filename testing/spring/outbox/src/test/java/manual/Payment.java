@@ -1,0 +1,3 @@
+package manual;
+
+record Payment(String account, long cents) {}
