@@ -51,6 +51,11 @@
     </dependency>
     <dependency>
       <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-jdbc</artifactId>
     </dependency>
     <dependency>

@@ -7,7 +7,7 @@ import io.floatvalve.testkit.DatabaseNode;
 import io.floatvalve.testkit.DatabaseProduct;
 import java.io.File;
 import java.io.IOException;
-import org.junit.jupiter.api.AfterAll;
+import java.io.UncheckedIOException;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,6 +24,7 @@ class JpaOnPostgreSqlTest extends JpaTest {
   static void startServer() throws IOException {
     assumeTrue(new File("/usr/lib/postgresql").exists(), "run testing/bin/install-postgresql");
     server = DatabaseNode.start(DatabaseProduct.POSTGRESQL);
+    Runtime.getRuntime().addShutdownHook(new Thread(JpaOnPostgreSqlTest::stopServer));
   }
 
   @DynamicPropertySource
@@ -32,10 +33,12 @@ class JpaOnPostgreSqlTest extends JpaTest {
     properties.add("floatvalve.jdbc.initialize-schema", () -> "always");
   }
 
-  @AfterAll
-  static void stopServer() throws IOException {
-    if (server != null) {
+  /** Not in an {@code @AfterAll}, because the application closes after that. */
+  private static void stopServer() {
+    try {
       server.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

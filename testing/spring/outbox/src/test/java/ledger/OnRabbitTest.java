@@ -82,7 +82,7 @@ final class OnRabbitTest {
   @Test
   void commit_waitsForWhatATemplateHasSent(RabbitNode broker) throws Exception {
     String payments = queue + "-payments";
-    try (FaultProxy proxy = broker.openProxy();
+    try (FaultProxy proxy = FaultProxy.to(broker.host(), broker.port());
         var sender = RabbitMessaging.create(broker.uri())) {
       sender.declare(queue);
       sender.declare(payments);

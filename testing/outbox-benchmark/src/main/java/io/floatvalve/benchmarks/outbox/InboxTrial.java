@@ -18,8 +18,10 @@ import java.util.concurrent.TimeUnit;
 final class InboxTrial {
   private final Database database;
   private final Broker broker;
+  private final boolean inSpring;
 
-  InboxTrial(Database database, Broker broker) {
+  InboxTrial(Database database, Broker broker, boolean inSpring) {
+    this.inSpring = inSpring;
     this.database = database;
     this.broker = broker;
   }
@@ -34,26 +36,38 @@ final class InboxTrial {
     double seconds;
     try (Messaging messaging = broker.newMessaging()) {
       fill(messaging, destination, messages);
-      Outbox outbox = Outbox.create(database.pool(), messaging);
-      ConsumerBuilder<String> builder =
-          messaging.consumer(destination, Codec.text()).subscription(Broker.SUBSCRIPTION);
+      Runnable consumer = prepare(messaging, destination, batches, left);
       long start = System.nanoTime();
-      MessageConsumer consumer =
-          batches
-              ? builder.startBatch(
-                  100,
-                  Duration.ofMillis(20),
-                  outbox.batchInbox((batch, connection) -> book(connection, batch.size(), left)))
-              : builder.start(outbox.inbox((delivery, connection) -> book(connection, 1, left)));
+      consumer.run();
       left.await(2, TimeUnit.MINUTES);
       seconds = Trials.secondsSince(start);
-      consumer.close();
     }
     int orders = database.count("orders");
     if (orders != messages) {
       throw new IllegalStateException(messages + " messages have led to " + orders + " orders");
     }
     return messages / seconds;
+  }
+
+  /** Returns a task that starts the consumer. */
+  private Runnable prepare(
+      Messaging messaging, String destination, boolean batches, CountDownLatch left) {
+    if (inSpring) {
+      var listeners = InboxListeners.prepare(database.pool(), messaging, destination, left);
+      return () -> listeners.start(batches ? "batches" : "single");
+    }
+    Outbox outbox = Outbox.create(database.pool(), messaging);
+    ConsumerBuilder<String> builder =
+        messaging.consumer(destination, Codec.text()).subscription(Broker.SUBSCRIPTION);
+    return () -> {
+      MessageConsumer unused =
+          batches
+              ? builder.startBatch(
+                  100,
+                  Duration.ofMillis(20),
+                  outbox.batchInbox((batch, connection) -> book(connection, batch.size(), left)))
+              : builder.start(outbox.inbox((delivery, connection) -> book(connection, 1, left)));
+    };
   }
 
   private static void fill(Messaging messaging, String destination, int messages) {
@@ -66,8 +80,7 @@ final class InboxTrial {
     }
   }
 
-  private static void book(Connection connection, int count, CountDownLatch left)
-      throws SQLException {
+  static void book(Connection connection, int count, CountDownLatch left) throws SQLException {
     Library.insertOrders(connection, count);
     for (int i = 0; i < count; i++) {
       left.countDown();

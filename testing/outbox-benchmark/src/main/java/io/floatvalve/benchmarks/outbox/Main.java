@@ -81,10 +81,14 @@ public final class Main implements Callable<Integer> {
 
   private void measure(DatabaseNode server, String brokerUrl, String brokerName) throws Exception {
     Table comparison = new Table();
+    Table inbox = new Table();
     Table alone = new Table();
     for (Contestant contestant : Contestant.values()) {
       if (contestants == null || contestants.contains(contestant)) {
         runJvm(contestant, Row.Jvm.COMPARISON, server, brokerUrl, comparison);
+        if (!contestant.isPeer()) {
+          runJvm(contestant, Row.Jvm.INBOX, server, brokerUrl, inbox);
+        }
       }
     }
     runJvm(Contestant.FLOATVALVE, Row.Jvm.ALONE, server, brokerUrl, alone);
@@ -99,6 +103,7 @@ public final class Main implements Callable<Integer> {
           brokerName);
     }
     comparison.print();
+    inbox.print();
     alone.print();
   }
 

@@ -131,7 +131,8 @@ public final class Measurements {
   }
 
   private void inbox() throws Exception {
-    InboxTrial trial = new InboxTrial(database, broker);
+    InboxTrial trial =
+        new InboxTrial(database, broker, contestant == Contestant.FLOATVALVE_IN_SPRING);
     trial.run(scaled(15_000), false);
     trial.run(scaled(30_000), true);
     double single = trial.run(scaled(15_000), false);

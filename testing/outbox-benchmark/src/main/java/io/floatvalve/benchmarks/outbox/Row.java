@@ -9,13 +9,14 @@ enum Row {
   LATENCY(Jvm.COMPARISON),
   STATEMENTS(Jvm.ALONE),
   IDLE(Jvm.ALONE),
-  INBOX(Jvm.ALONE),
+  INBOX(Jvm.INBOX),
   MILLION(Jvm.SMALL_HEAP),
   LARGE(Jvm.SMALL_HEAP);
 
   /** Each contestant has a JVM for the comparison. Only Floatvalve has the others. */
   enum Jvm {
     COMPARISON,
+    INBOX,
     ALONE,
     SMALL_HEAP
   }
