@@ -22,6 +22,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -233,7 +234,10 @@ final class FloatvalveAutoConfigurationTest {
 
   private static void assertListed(String metadata, String prefix, Class<?> properties) {
     var switchesAsText =
-        Set.of("floatvalve.rabbit-listeners", "floatvalve.metrics.latency-buckets");
+        Set.of(
+            "floatvalve.rabbit-listeners",
+            "floatvalve.jdbc.enabled",
+            "floatvalve.metrics.latency-buckets");
     for (RecordComponent each : properties.getRecordComponents()) {
       String name =
           prefix + "." + each.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
@@ -242,7 +246,8 @@ final class FloatvalveAutoConfigurationTest {
         assertListed(metadata, name, type);
       } else {
         assertThat(metadata)
-            .containsPattern("\"name\": \"" + name + "\",\\s+\"type\": \"" + type.getName());
+            .containsPattern(
+                "\"name\": \"" + name + "\",\\s+\"type\": \"" + Pattern.quote(type.getName()));
       }
     }
   }
