@@ -38,7 +38,7 @@
       <artifactId>HikariCP</artifactId>
     </dependency>
     <dependency>
-      <!-- The database for the example BatchInsert. -->
+      <!-- The database for the demo and the example BatchInsert. -->
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
       <scope>runtime</scope>
@@ -49,9 +49,10 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
+      <!-- The demo and the code of the manual use it. The examples do not. -->
       <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-jdbc</artifactId>
-      <scope>test</scope>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>io.floatvalve</groupId>

@@ -5,13 +5,19 @@ import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.slf4j.LoggerFactory;
 
-/** Runs the three parts of the demo: {@link Outcomes}, {@link Prefetch} and {@link Report}. */
+/**
+ * Runs the parts of the demo: {@link Outcomes}, {@link Payments}, {@link Prefetch} and {@link
+ * Report}.
+ */
 final class Demo {
   private static final Path FOLDER = Path.of("target/demo");
 
   private Demo() {}
 
-  /** Ends this process: with code 1 if a message is missing or the demo could not run. */
+  /**
+   * Ends this process: with code 1 if a message is missing, the books do not balance, or the demo
+   * could not run.
+   */
   static void run(Callable<DemoBroker> start) {
     boolean complete = false;
     try (DemoBroker broker = start.call()) {
@@ -33,10 +39,13 @@ final class Demo {
     System.out.printf("%n== 1. You know what happened to each message ==%n");
     boolean allLines = Outcomes.show(broker, FOLDER.resolve("orders.txt"));
 
-    System.out.printf("%n== 2. A slow instance leaves its messages to the other one ==%n");
+    System.out.printf("%n== 2. Each payment is booked once ==%n");
+    Payments.show(broker);
+
+    System.out.printf("%n== 3. A slow instance leaves its messages to the other one ==%n");
     boolean allMessages = Prefetch.show(broker, logs);
 
-    System.out.printf("%n== 3. The latency report says what went wrong ==%n");
+    System.out.printf("%n== 4. The latency report says what went wrong ==%n");
     Report.show(logs, FOLDER.resolve("report.html"));
     return allLines && allMessages;
   }

@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * One instance of the service in part 2. Its two consumers differ only in their prefetch.
+ * One instance of the service in part 3. Its two consumers differ only in their prefetch.
  *
  * <p>Each line of its input sets the milliseconds of a call, and is answered with the adaptive
  * prefetch. It also prints each handled message, and ends when its input does.

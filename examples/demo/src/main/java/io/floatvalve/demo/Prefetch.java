@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Part 2: one of two {@link Instance}s turns slow. The same messages go to two queues at once, of
+ * Part 3: one of two {@link Instance}s turns slow. The same messages go to two queues at once, of
  * which one is consumed with the adaptive prefetch, and one with a fixed prefetch.
  */
 final class Prefetch {

@@ -1,8 +1,10 @@
 package io.floatvalve.demo;
 
 import io.floatvalve.Codec;
+import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.MessageHandler;
+import io.floatvalve.Messaging;
 import io.floatvalve.Publisher;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.testkit.FaultProxy;
@@ -31,6 +33,16 @@ final class PulsarDemo implements DemoBroker {
   }
 
   @Override
+  public Messaging publishing() {
+    return publishing;
+  }
+
+  @Override
+  public Messaging consuming() {
+    return consuming;
+  }
+
+  @Override
   public Publisher<String> openPublisher() {
     consuming.declareSubscription(TOPIC, "demo");
     return publishing.publisher(TOPIC, Codec.text()).open();
@@ -52,9 +64,10 @@ final class PulsarDemo implements DemoBroker {
   }
 
   @Override
-  public void cutConnection() {
-    network.cut(FaultProxy.Cut.RESET);
+  public int cutConnection() {
+    int connections = network.cut(FaultProxy.Cut.RESET);
     network.unstall();
+    return connections;
   }
 
   @Override
@@ -71,6 +84,11 @@ final class PulsarDemo implements DemoBroker {
   @Override
   public Publisher<String> publisherTo(String queue) {
     return consuming.publisher(queue, Codec.text()).open();
+  }
+
+  @Override
+  public <T> ConsumerBuilder<T> consumer(String queue, Codec<T> codec) {
+    return consuming.consumer(queue, codec).subscription("demo");
   }
 
   @Override

@@ -2,8 +2,10 @@ package io.floatvalve.demo;
 
 import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.Codec;
+import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.MessageHandler;
+import io.floatvalve.Messaging;
 import io.floatvalve.Publisher;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.rabbitmq.RabbitQueue;
@@ -64,6 +66,16 @@ final class RabbitDemo implements DemoBroker {
   }
 
   @Override
+  public Messaging publishing() {
+    return publishing;
+  }
+
+  @Override
+  public Messaging consuming() {
+    return consuming;
+  }
+
+  @Override
   public Publisher<String> openPublisher() {
     return publishing.exchangePublisher(EXCHANGE, queue, Codec.text()).open();
   }
@@ -88,9 +100,10 @@ final class RabbitDemo implements DemoBroker {
   }
 
   @Override
-  public void cutConnection() {
-    network.cut(FaultProxy.Cut.RESET);
+  public int cutConnection() {
+    int connections = network.cut(FaultProxy.Cut.RESET);
     network.unstall();
+    return connections;
   }
 
   @Override
@@ -109,6 +122,11 @@ final class RabbitDemo implements DemoBroker {
   @Override
   public Publisher<String> publisherTo(String queue) {
     return consuming.publisher(queue, Codec.text()).open();
+  }
+
+  @Override
+  public <T> ConsumerBuilder<T> consumer(String queue, Codec<T> codec) {
+    return consuming.consumer(queue, codec).declareRetryQueues(false);
   }
 
   @Override

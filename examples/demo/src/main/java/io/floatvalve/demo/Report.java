@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Part 3: runs {@code floatvalve report} on what {@code logLatencies} has written in part 2. */
+/** Part 4: runs {@code floatvalve report} on what {@code logLatencies} has written in part 3. */
 final class Report {
   private static final int MAX_LINES = 9;
 
