@@ -198,12 +198,13 @@ public final class ConsumerStatistics {
   public void detectThrottling(long now, @Nullable ConsumerChannel channel) {
     clockDifferenceNanos = clockDifference(now);
     boolean empty = channel != null && channel.isConnected() && channel.link().waiting() == 0;
+    int permits = channel != null && empty ? channel.link().observe().unusedPrefetch() : 0;
     long roundTrip = channel == null ? 0 : channel.roundTrip().lastNanos();
     List<Event> found;
     state.lock();
     try {
       boolean wantsMore = !state.isPaused() && !backOff.rule().isReduced(now);
-      pauses.tick(now, empty && wantsMore && unsettled.unacknowledged() == 0, roundTrip);
+      pauses.tick(now, empty && wantsMore && unsettled.unacknowledged() == 0, permits, roundTrip);
       found = rates.tick(now);
     } finally {
       state.unlock();
