@@ -58,7 +58,7 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
 
   private final Broker broker;
   private final EventLog log;
-  private final StartupWait startup = new StartupWait();
+  private final StartupWait startup;
   private final Publishers publishers;
   private final Consumers consumers;
   private final List<Extension> extensions = new CopyOnWriteArrayList<>();
@@ -89,6 +89,7 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   protected BrokerMessaging(Broker broker, MessagingSettings settings, HeapBudget heap) {
     this.broker = broker;
     this.log = new EventLog(settings.listeners());
+    this.startup = new StartupWait(settings.timeouts().startup());
     this.publishers = new Publishers(broker, log, startup, settings.timeouts(), heap);
     this.consumers = new Consumers(broker, log, startup, settings.timeouts(), heap);
     this.shutdown =

@@ -51,6 +51,7 @@ public final class BrokerFixture implements AutoCloseable {
 
   static final Duration CLOSE_TIMEOUT = Duration.ofMillis(100);
 
+  private static final Timeouts TIMEOUTS = Timeouts.DEFAULTS.withOpen(Duration.ofSeconds(30));
   private static final AtomicLong NAMES = new AtomicLong(System.currentTimeMillis());
 
   final PulsarTap tap = new PulsarTap();
@@ -134,10 +135,7 @@ public final class BrokerFixture implements AutoCloseable {
     MessagingBuilder builder = new MessagingBuilder();
     builder.closeTimeout(CLOSE_TIMEOUT);
     // These timeouts come second, so that the close of a single consumer still waits 30 seconds.
-    return builder
-        .timeouts(Timeouts.DEFAULTS.withOpen(Duration.ofSeconds(30)))
-        .serviceUrl(serviceUrl)
-        .onEvent(FailureReport.eventListener());
+    return builder.timeouts(TIMEOUTS).serviceUrl(serviceUrl).onEvent(FailureReport.eventListener());
   }
 
   public static PulsarMessaging.Builder builder(FaultProxy proxy) {
@@ -151,6 +149,15 @@ public final class BrokerFixture implements AutoCloseable {
 
   static PulsarMessaging messaging(FaultProxy proxy) {
     return watch(builder(proxy).build());
+  }
+
+  /**
+   * Returns a Messaging whose {@code open} and {@code start} wait for the broker's answer. Usually
+   * they return after 5 seconds, which a new JVM on a busy machine can need for its first request.
+   */
+  static PulsarMessaging patientMessaging(String serviceUrl) {
+    MessagingBuilder builder = (MessagingBuilder) builder(serviceUrl);
+    return watch(builder.timeouts(TIMEOUTS.withStartup(TIMEOUT)).build());
   }
 
   static PulsarMessaging messagingWithAdmin(PulsarNode node) {

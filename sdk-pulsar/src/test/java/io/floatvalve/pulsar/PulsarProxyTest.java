@@ -2,6 +2,7 @@ package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FaultProxy.Direction.FROM_BROKER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -129,9 +130,12 @@ final class PulsarProxyTest {
     }
   }
 
-  @Test
-  void missingNamespace_failsOpen() {
-    try (PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+  /** With the delay, the timeout's own requests also reach the proxy while the publisher opens. */
+  @ParameterizedTest
+  @ValueSource(strings = {"PT0S", "PT1.8S"})
+  void missingNamespace_failsOpen(Duration delay) throws Exception {
+    try (FaultProxy slow = FaultProxy.to(proxy.host(), proxy.port()).delay(FROM_BROKER, delay);
+        PulsarMessaging messaging = BrokerFixture.patientMessaging(urlOf(slow))) {
       assertThatThrownBy(() -> messaging.publisher("public/typo/orders").open())
           .hasMessageContaining("the namespace public/typo does not exist");
     }

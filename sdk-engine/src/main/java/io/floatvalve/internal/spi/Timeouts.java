@@ -6,6 +6,8 @@ import java.time.Duration;
  * The internal timeouts of the engine. Only {@code consumerClose} follows a setting of the
  * application. The others are not constants, so that tests can shorten them.
  *
+ * @param startup how long the application waits for a new publisher or consumer. After that, it
+ *     opens in the background, where a rejection is no longer thrown
  * @param open the limit for one attempt to open a channel. On Pulsar, also how long a retry or a
  *     dead letter waits for a connection
  * @param consumerClose how long {@code close} of one consumer waits for its handlers
@@ -16,6 +18,7 @@ import java.time.Duration;
  * @param stallWarning the time without progress after which a stall is reported; zero for never
  */
 public record Timeouts(
+    Duration startup,
     Duration open,
     Duration consumerClose,
     Duration channelClose,
@@ -23,25 +26,30 @@ public record Timeouts(
     Duration stallWarning) {
   public static final Timeouts DEFAULTS =
       new Timeouts(
+          Duration.ofSeconds(5),
           Duration.ofSeconds(10),
           Duration.ofSeconds(25),
           Duration.ofSeconds(30),
           Duration.ofSeconds(30),
           Duration.ofSeconds(30));
 
+  public Timeouts withStartup(Duration time) {
+    return new Timeouts(time, open, consumerClose, channelClose, handlerWarning, stallWarning);
+  }
+
   public Timeouts withOpen(Duration time) {
-    return new Timeouts(time, consumerClose, channelClose, handlerWarning, stallWarning);
+    return new Timeouts(startup, time, consumerClose, channelClose, handlerWarning, stallWarning);
   }
 
   public Timeouts withConsumerClose(Duration time) {
-    return new Timeouts(open, time, channelClose, handlerWarning, stallWarning);
+    return new Timeouts(startup, open, time, channelClose, handlerWarning, stallWarning);
   }
 
   public Timeouts withHandlerWarning(Duration time) {
-    return new Timeouts(open, consumerClose, channelClose, time, stallWarning);
+    return new Timeouts(startup, open, consumerClose, channelClose, time, stallWarning);
   }
 
   public Timeouts withStallWarning(Duration time) {
-    return new Timeouts(open, consumerClose, channelClose, handlerWarning, time);
+    return new Timeouts(startup, open, consumerClose, channelClose, handlerWarning, time);
   }
 }

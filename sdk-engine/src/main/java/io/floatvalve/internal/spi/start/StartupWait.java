@@ -1,6 +1,7 @@
 package io.floatvalve.internal.spi.start;
 
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -18,10 +19,10 @@ public final class StartupWait {
   private volatile boolean unreachable;
 
   public StartupWait() {
-    this(Duration.ofSeconds(5));
+    this(Timeouts.DEFAULTS.startup());
   }
 
-  StartupWait(Duration limit) {
+  public StartupWait(Duration limit) {
     limitNanos = limit.toNanos();
   }
 
