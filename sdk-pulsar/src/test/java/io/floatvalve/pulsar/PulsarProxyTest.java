@@ -5,6 +5,7 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FaultProxy.Direction.FROM_BROKER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.floatvalve.Codec;
 import io.floatvalve.MessagingException;
@@ -14,6 +15,7 @@ import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -127,6 +129,25 @@ final class PulsarProxyTest {
       assertThatThrownBy(() -> messaging.deadLetters(topic + "-dead").subscription("s").replay())
           .isInstanceOf(MessagingException.class);
       assertThat(BrokerFixture.topicsOf(node, namespace)).doesNotContain("orders");
+    }
+  }
+
+  @Test
+  void newTopicWhoseSubscriptionIsRejected_getsNoMessage() {
+    String namespace = BrokerFixture.namespaceThatCreates(node, false);
+    String policy = "namespaces/" + namespace + "/autoSubscriptionCreation";
+    node.rest().send("POST", policy, "{\"allowAutoSubscriptionCreation\":false}");
+    String topic = namespace + "/orders";
+    try (PulsarMessaging messaging = BrokerFixture.patientMessaging(proxy.serviceUrl())) {
+      // If the broker is slow, a declaration returns before its rejection.
+      eventually()
+          .until(
+              () -> catchThrowable(() -> messaging.declareSubscription(topic, "s")),
+              Objects::nonNull);
+
+      var outcome = messaging.publisher(topic).open().publishAsync(new byte[1]).join();
+
+      assertThat(outcome).isInstanceOf(Returned.class);
     }
   }
 

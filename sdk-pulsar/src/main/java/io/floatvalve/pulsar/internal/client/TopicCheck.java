@@ -60,8 +60,7 @@ public final class TopicCheck {
     if (denied.contains(namespace)) {
       return askAboutTopicInstead(client, topic);
     }
-    CompletableFuture<Boolean> found =
-        isFound(client, "persistent://" + namespace + "/" + SYSTEM_PARTITION, true);
+    CompletableFuture<Boolean> found = isFound(client, systemPartition(topic), true);
     return found.exceptionallyCompose(
         failure ->
             isDenial(failure)
@@ -72,6 +71,22 @@ public final class TopicCheck {
                           return answer;
                         })
                 : found);
+  }
+
+  /** Logs nothing, and does not try again. The result is false after any failure. */
+  public static CompletableFuture<Boolean> surelyExists(PulsarClient client, String topic) {
+    return QuietLookup.send(client, systemPartition(topic))
+        .handle((partitions, failure) -> failure == null || isDenial(failure))
+        .thenCompose(
+            answered ->
+                answered
+                    ? QuietLookup.send(client, topic)
+                        .handle((partitions, failure) -> failure == null)
+                    : completedFuture(false));
+  }
+
+  private static String systemPartition(String topic) {
+    return "persistent://" + TopicNames.namespace(topic) + "/" + SYSTEM_PARTITION;
   }
 
   private CompletableFuture<Boolean> askAboutTopicInstead(PulsarClient client, String topic) {
