@@ -6,6 +6,7 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.floatvalve.PublishOutcome;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
@@ -82,6 +83,18 @@ final class ConnectionCountTest {
       messaging.publisher(topic).open().publish(new byte[1]);
 
       assertThat(broker.connections()).isGreaterThan(2);
+    }
+  }
+
+  @Test
+  void withoutAPool_theLookupOfAMissingTopic_closesItsConnection(PulsarNode node) {
+    try (FaultProxy broker = node.openProxy();
+        PulsarMessaging messaging =
+            BrokerFixture.builder(broker).client(each -> each.connectionsPerBroker(0)).build()) {
+      var outcome = messaging.publisher(topic("missing")).open().publishAsync(new byte[1]).join();
+
+      assertThat(outcome).isInstanceOf(PublishOutcome.Returned.class);
+      awaitConnections(broker, 0);
     }
   }
 

@@ -4,6 +4,8 @@ import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pulsar.client.api.PulsarClient;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends the request of {@code getPartitionsForTopic(topic, false)} once, and logs nothing. That
@@ -14,6 +16,7 @@ import org.apache.pulsar.client.api.PulsarClient;
  * result fails, and the caller must use the public method.
  */
 public final class QuietLookup {
+  private static final Logger LOG = LoggerFactory.getLogger(QuietLookup.class);
   private static final String CLIENT = "client.impl.PulsarClientImpl";
   private static final String COMMANDS = "common.protocol.Commands";
 
@@ -33,24 +36,35 @@ public final class QuietLookup {
   private static CompletableFuture<?> sendOn(Object connection, PulsarClient client, String topic) {
     try {
       Class<?> type = client.getClass();
-      Method newLookup = lookupMethod(connection);
+      Method newLookup = method(connection, "newLookup", 2);
       Object id = type.getMethod("newRequestId").invoke(client);
       String commands = type.getName().replace(CLIENT, COMMANDS);
       Object request =
           Class.forName(commands, true, type.getClassLoader())
               .getMethod("newPartitionMetadataRequest", String.class, long.class, boolean.class)
               .invoke(null, topic, id, false);
-      return (CompletableFuture<?>) newLookup.invoke(connection, request, id);
+      return ((CompletableFuture<?>) newLookup.invoke(connection, request, id))
+          .whenComplete((partitions, failure) -> release(connection, client));
     } catch (ReflectiveOperationException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
+  /** With {@code connectionsPerBroker(0)}, each request has a connection of its own. */
+  private static void release(Object connection, PulsarClient client) {
+    try {
+      Object pool = client.getClass().getMethod("getCnxPool").invoke(client);
+      Object unused = method(pool, "releaseConnection", 1).invoke(pool, connection);
+    } catch (ReflectiveOperationException e) {
+      LOG.debug("this version of Pulsar's client cannot release a connection", e);
+    }
+  }
+
   /** Does not name the types of the parameters, because their packages depend on the shading. */
-  private static Method lookupMethod(Object connection) throws NoSuchMethodException {
-    String name = "newLookup";
-    return Arrays.stream(connection.getClass().getMethods())
-        .filter(each -> each.getName().equals(name) && each.getParameterCount() == 2)
+  private static Method method(Object owner, String name, int parameters)
+      throws NoSuchMethodException {
+    return Arrays.stream(owner.getClass().getMethods())
+        .filter(each -> each.getName().equals(name) && each.getParameterCount() == parameters)
         .findFirst()
         .orElseThrow(() -> new NoSuchMethodException(name));
   }
