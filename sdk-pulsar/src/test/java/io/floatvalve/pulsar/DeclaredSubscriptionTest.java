@@ -2,13 +2,18 @@ package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.pulsarClient;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FaultProxy.Direction.FROM_BROKER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.Message;
 import io.floatvalve.MessagingException;
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarNode;
+import io.floatvalve.testkit.PulsarTap;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -20,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** One service declares a subscription, while others use its topic. */
-@NeedsPulsar
+@NeedsPulsar(ownProcess = true)
 final class DeclaredSubscriptionTest {
   private final String topic = BrokerFixture.topic("declared-subscription");
   private final PulsarNode node;
@@ -95,6 +100,23 @@ final class DeclaredSubscriptionTest {
 
     assertThat(node.rest().backlog(topic + "-partition-0", "s")).isEqualTo(5);
     assertThat(node.rest().backlog(topic + "-partition-1", "s")).isEqualTo(5);
+  }
+
+  /** A consumer would clash with those of another subscription type. */
+  @Test
+  void slowBroker_getsNoConsumerOnAnExistingTopic() {
+    node.rest().createTopic(topic);
+    PulsarTap tap = new PulsarTap();
+    try (FaultProxy proxy = node.openProxy().tap(tap).delay(FROM_BROKER, Duration.ofSeconds(1));
+        PulsarMessaging distant = BrokerFixture.messaging(proxy)) {
+      distant.declareSubscription(topic, "s");
+
+      // A publisher waits for the declaration.
+      distant.publisher(topic).timeout(BrokerFixture.TIMEOUT).open().publish(new byte[1]);
+    }
+
+    assertThat(node.rest().backlog(topic, "s")).isOne();
+    assertThat(tap.frames(PulsarFrame.Subscribe.class)).isEmpty();
   }
 
   @Test
