@@ -49,17 +49,20 @@ public final class DeliveryBurstDetector {
    * Must be called regularly.
    *
    * @param idle whether the consumer has no message, and would take one
-   * @param permits how many messages the broker may send; only needed while idle
    * @param roundTripNanos 0 if unknown
    */
-  public void tick(long now, boolean idle, int permits, long roundTripNanos) {
+  public void tick(long now, boolean idle, long roundTripNanos) {
     this.idle = idle;
-    if (idle) {
-      this.permits = permits;
-    }
     near = roundTripNanos > 0 && roundTripNanos < NEAR_NANOS;
     minIdleNanos = Math.max(MIN_IDLE_NANOS, roundTripNanos + MARGIN_NANOS);
     measureIdleTime(now);
+  }
+
+  /** Records how many messages the broker may send. Must follow a {@link #tick}. */
+  public void recordPermits(int unused) {
+    if (idle) {
+      permits = unused;
+    }
   }
 
   private void measureIdleTime(long now) {

@@ -19,7 +19,7 @@ final class DeliveryBurstDetectorTest {
   void onlyOldBurstsAfterAnIdleTime_wereHeldBack(
       String cause, boolean idle, long pause, long gap, long age, boolean heldBack) {
     DeliveryBurstDetector pauses = new DeliveryBurstDetector(0);
-    pauses.tick(pause * MILLI, idle, 100, MILLI);
+    pauses.tick(pause * MILLI, idle, MILLI);
     pauses.wasHeldBack(pause * MILLI, (pause - age) * MILLI);
 
     long second = (pause + gap) * MILLI;
@@ -31,7 +31,7 @@ final class DeliveryBurstDetectorTest {
   @CsvSource({"290, false", "310, true"})
   void idleTime_lastsBeyondTheLastTick(long pause, boolean heldBack) {
     DeliveryBurstDetector pauses = new DeliveryBurstDetector(0);
-    pauses.tick(100 * MILLI, true, 100, MILLI);
+    pauses.tick(100 * MILLI, true, MILLI);
     pauses.wasHeldBack(pause * MILLI, -5_000 * MILLI);
 
     assertThat(pauses.wasHeldBack(pause * MILLI, -5_000 * MILLI)).isEqualTo(heldBack);
@@ -67,7 +67,8 @@ final class DeliveryBurstDetectorTest {
     boolean heldBack = false;
     for (int round = 1; round <= 5; round++) {
       long now = round * pause * MILLI;
-      pauses.tick(now, true, permits, roundTrip * MILLI);
+      pauses.tick(now, true, roundTrip * MILLI);
+      pauses.recordPermits(permits);
       for (int i = 0; i < burst; i++) {
         heldBack = pauses.wasHeldBack(now, -5_000 * MILLI);
       }

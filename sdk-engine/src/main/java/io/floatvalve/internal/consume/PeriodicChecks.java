@@ -93,6 +93,7 @@ final class PeriodicChecks {
     diagnosis.sampleFindings(now, started, observation);
     diagnosis.detectStall(now, channel, observation);
     if (channel != null && observation != null && started) {
+      statistics.recordPermits(observation.unusedPrefetch());
       channel.roundTrip().tick(now, channel.link(), observation);
       if (prefetch.run(now, channel, observation)) {
         state.setActive(true);

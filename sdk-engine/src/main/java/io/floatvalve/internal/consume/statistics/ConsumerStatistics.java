@@ -194,17 +194,21 @@ public final class ConsumerStatistics {
     return System.currentTimeMillis() * NANOS_PER_MILLI - nanos;
   }
 
+  /** Must follow {@link #detectThrottling}, whenever the channel has been observed. */
+  public void recordPermits(int unused) {
+    state.runLocked(() -> pauses.recordPermits(unused));
+  }
+
   /** Detects whether the broker limits the message rate. */
   public void detectThrottling(long now, @Nullable ConsumerChannel channel) {
     clockDifferenceNanos = clockDifference(now);
     boolean empty = channel != null && channel.isConnected() && channel.link().waiting() == 0;
-    int permits = channel != null && empty ? channel.link().observe().unusedPrefetch() : 0;
     long roundTrip = channel == null ? 0 : channel.roundTrip().lastNanos();
     List<Event> found;
     state.lock();
     try {
       boolean wantsMore = !state.isPaused() && !backOff.rule().isReduced(now);
-      pauses.tick(now, empty && wantsMore && unsettled.unacknowledged() == 0, permits, roundTrip);
+      pauses.tick(now, empty && wantsMore && unsettled.unacknowledged() == 0, roundTrip);
       found = rates.tick(now);
     } finally {
       state.unlock();
