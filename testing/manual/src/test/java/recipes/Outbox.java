@@ -12,6 +12,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.annotation.Propagation;
 
+/** An outbox with Spring Modulith, which services have copied, and which must keep working. */
 @Component
 @EnableScheduling
 class Outbox {
