@@ -50,7 +50,7 @@ final class Service implements AutoCloseable {
 
     private List<String> command() {
       return this == FLOATVALVE
-          ? List.of("-jar", "../../../examples/orders/target/orders.jar")
+          ? List.of("-cp", classPathWithout(SPRING_RABBIT_JARS), "plain.OrdersApplication")
           : List.of("-cp", classPathWithout(FLOATVALVE_JARS), "springrabbit.OrdersApplication");
     }
   }

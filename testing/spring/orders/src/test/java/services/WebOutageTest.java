@@ -11,7 +11,6 @@ import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
-import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,8 +25,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Sends 300 orders a second to {@code examples/orders}, whose Tomcat has 200 threads, while its
- * broker fails. As real users do, the clients keep coming whether or not the service answers.
+ * Sends 300 orders a second to {@link plain.OrdersApplication}, whose Tomcat has 200 threads, while
+ * its broker fails. As real users do, the clients keep coming whether or not the service answers.
  */
 @Tag("long")
 final class WebOutageTest {
@@ -69,16 +68,13 @@ final class WebOutageTest {
     }
   }
 
-  /** Uses the classes of the example, because its jar has no adapter for Pulsar. */
   private Service start(String uri) throws Exception {
     Service service =
         Service.start(
             List.of(
                 "-cp",
-                "../../../examples/orders/target/classes"
-                    + File.pathSeparator
-                    + Service.classPathWithout(Service.SPRING_RABBIT_JARS),
-                "orders.OrdersApplication",
+                Service.classPathWithout(Service.SPRING_RABBIT_JARS),
+                "plain.OrdersApplication",
                 "--floatvalve.uri=" + uri,
                 "--floatvalve.consumers.orders.subscription=store",
                 "--spring.datasource.url=jdbc:h2:mem:orders"),

@@ -1,0 +1,3 @@
+package plain;
+
+record Order(String id, String product, int quantity) {}
