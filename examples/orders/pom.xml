@@ -13,7 +13,7 @@
   <artifactId>floatvalve-examples-orders</artifactId>
   <version>0.11.0-SNAPSHOT</version>
   <name>Floatvalve examples/orders</name>
-  <description>A service with Spring Boot that accepts orders over HTTP and stores them.</description>
+  <description>A service with Spring Boot that accepts orders over HTTP and books them through an outbox and an inbox.</description>
   <properties>
     <java.version>17</java.version>
     <floatvalve.version>0.11.0-SNAPSHOT</floatvalve.version>
@@ -33,7 +33,7 @@
     </dependency>
     <dependency>
       <groupId>io.floatvalve</groupId>
-      <artifactId>floatvalve-jackson</artifactId>
+      <artifactId>floatvalve-jdbc</artifactId>
       <version>${floatvalve.version}</version>
     </dependency>
     <dependency>
@@ -46,6 +46,10 @@
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-validation</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-actuator</artifactId>
     </dependency>
     <dependency>
@@ -54,8 +58,13 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-test</artifactId>
+      <artifactId>spring-boot-starter-webmvc-test</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

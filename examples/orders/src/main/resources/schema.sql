@@ -1,5 +1,11 @@
+create table if not exists accounts (
+  customer varchar(64) primary key,
+  balance bigint default 0 not null
+);
+
 create table if not exists orders (
-  id varchar primary key,
-  product varchar not null,
-  quantity int not null check (quantity > 0)
+  id varchar(64) primary key,
+  number bigint generated always as identity,
+  customer varchar(64) not null references accounts,
+  cents int not null
 );

@@ -1,8 +1,7 @@
 package orders;
 
-import io.floatvalve.PublishException;
-import io.floatvalve.Publisher;
-import org.springframework.http.HttpStatus;
+import jakarta.validation.Valid;
+import java.net.URI;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -12,30 +11,27 @@ import org.springframework.web.bind.annotation.RestController;
 
 @RestController
 class OrderController {
-  private final Publisher<Order> publisher;
-  private final OrderStore store;
+  private final Orders orders;
+  private final Accounts accounts;
 
-  OrderController(Publisher<Order> publisher, OrderStore store) {
-    this.publisher = publisher;
-    this.store = store;
+  OrderController(Orders orders, Accounts accounts) {
+    this.orders = orders;
+    this.accounts = accounts;
   }
 
-  /**
-   * Answers 202 if the broker has stored the order, else 503. After 503, the client can send the
-   * order again, because an order with the same id is stored only once.
-   */
   @PostMapping("/orders")
-  ResponseEntity<String> accept(@RequestBody Order order) {
-    try {
-      publisher.publish(order);
-      return ResponseEntity.accepted().build();
-    } catch (PublishException e) {
-      return ResponseEntity.status(HttpStatus.SERVICE_UNAVAILABLE).body(e.getMessage());
-    }
+  ResponseEntity<Order> place(@Valid @RequestBody Order order) {
+    orders.place(order);
+    return ResponseEntity.created(URI.create("/orders/" + order.id())).body(order);
   }
 
   @GetMapping("/orders/{id}")
   ResponseEntity<Order> find(@PathVariable String id) {
-    return ResponseEntity.of(store.find(id));
+    return ResponseEntity.of(orders.find(id));
+  }
+
+  @GetMapping("/customers/{customer}/balance")
+  ResponseEntity<Long> balance(@PathVariable String customer) {
+    return ResponseEntity.of(accounts.balance(customer));
   }
 }

@@ -1,40 +1,39 @@
 package orders;
 
-import static java.time.Duration.ofHours;
-import static java.time.Duration.ofSeconds;
-
-import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
-import io.floatvalve.Outages;
-import io.floatvalve.Publisher;
-import io.floatvalve.jackson.JsonCodec;
+import io.floatvalve.jdbc.Outbox;
+import io.floatvalve.jdbc.OutboxPublisher;
+import io.floatvalve.rabbitmq.RabbitQueue;
+import io.floatvalve.spring.JsonCodecs;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.dao.DataIntegrityViolationException;
 
+/** The key and the single active consumer keep the events of each customer in order. */
 @Configuration(proxyBeanMethods = false)
 class Queues {
-  private static final JsonCodec<Order> JSON = JsonCodec.of(Order.class);
-
   @Bean
-  Publisher<Order> publisher(Messaging messaging) {
-    return messaging
-        .publisher("orders", JSON)
-        .timeout(ofSeconds(2))
-        .failFast(true) // an outage must not block the threads of the web server
-        .open();
+  RabbitQueue placedOrders() {
+    return RabbitQueue.quorum("placed-orders").singleActiveConsumer();
   }
 
   @Bean
-  MessageConsumer consumer(Messaging messaging, OrderStore store) {
-    messaging.declare("orders"); // creates the queue if it does not exist
-    return messaging
-        .consumer("orders", JSON)
-        .concurrency(8) // below the 10 connections of the database pool
-        .deadLetter("orders.dead") // after 5 attempts
-        .noRetryOn(DataIntegrityViolationException.class) // an invalid order
-        .backOffOn(Outages.database()) // orders wait while the database is down,
-        .maxOutage(ofHours(2)) // and use their attempts only after two hours
-        .start(delivery -> store.save(delivery.value()));
+  RabbitQueue bookedOrders() {
+    return RabbitQueue.quorum("booked-orders").singleActiveConsumer();
+  }
+
+  @Bean
+  OutboxPublisher<OrderPlaced> placed(Outbox outbox, Messaging messaging, JsonCodecs json) {
+    return outbox.open(
+        messaging
+            .publisher("placed-orders", json.of(OrderPlaced.class))
+            .keyedBy(OrderPlaced::customer));
+  }
+
+  @Bean
+  OutboxPublisher<OrderBooked> booked(Outbox outbox, Messaging messaging, JsonCodecs json) {
+    return outbox.open(
+        messaging
+            .publisher("booked-orders", json.of(OrderBooked.class))
+            .keyedBy(OrderBooked::customer));
   }
 }

@@ -139,7 +139,11 @@ final class Service implements AutoCloseable {
 
   /** Sends an order. Returns the HTTP status, {@link #REFUSED} or {@link #NO_ANSWER}. */
   int order(String id) {
-    String json = "{\"id\": \"" + id + "\", \"product\": \"pencil\", \"quantity\": 1}";
+    return post("{\"id\": \"" + id + "\", \"product\": \"pencil\", \"quantity\": 1}");
+  }
+
+  /** Like {@link #order}, for an order with other fields. */
+  int post(String json) {
     HttpRequest.Builder request =
         request("/orders")
             .header("Content-Type", "application/json")
@@ -170,6 +174,12 @@ final class Service implements AutoCloseable {
    */
   void terminate() {
     process.toHandle().destroy();
+  }
+
+  /** Sends SIGKILL and waits until the process has ended. */
+  void kill() {
+    process.toHandle().destroyForcibly();
+    ChildProcesses.awaitEnd(process);
   }
 
   /** Sends SIGTERM and waits until the process has ended. */

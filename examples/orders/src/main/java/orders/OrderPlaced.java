@@ -1,0 +1,3 @@
+package orders;
+
+record OrderPlaced(String orderId, String customer, int cents) {}
