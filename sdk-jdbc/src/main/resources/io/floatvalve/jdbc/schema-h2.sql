@@ -12,7 +12,7 @@ create table if not exists floatvalve_outbox (
   attempts integer default 0 not null,
   error varchar(40),
   message varbinary,
-  large_message blob
+  large_message binary large object
 );
 create index if not exists floatvalve_outbox_next on floatvalve_outbox (route, retry_at, id);
 create index if not exists floatvalve_outbox_held on floatvalve_outbox (held_lane, retry_at);
