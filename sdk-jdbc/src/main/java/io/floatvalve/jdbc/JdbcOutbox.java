@@ -12,6 +12,7 @@ import io.floatvalve.internal.base.Daemons;
 import io.floatvalve.internal.consume.failure.ExceptionRules;
 import io.floatvalve.internal.publish.DeferredPublisher;
 import io.floatvalve.jdbc.internal.framework.ManagedOutbox;
+import io.floatvalve.jdbc.internal.inbox.ConnectionLimit;
 import io.floatvalve.jdbc.internal.inbox.Duplicates;
 import io.floatvalve.jdbc.internal.inbox.Inbox;
 import io.floatvalve.jdbc.internal.inbox.Readers;
@@ -34,6 +35,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.SynchronousQueue;
@@ -41,6 +43,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +56,7 @@ final class JdbcOutbox implements Outbox, ManagedOutbox {
   private final DataSource dataSource;
   private final RelayEvents events = new RelayEvents();
   private final Duplicates duplicates = new Duplicates();
+  private final ConnectionLimit limit = new ConnectionLimit();
   private final Database database;
   private final InboxTable inboxTable;
   private final Relay relay;
@@ -141,7 +145,13 @@ final class JdbcOutbox implements Outbox, ManagedOutbox {
   @Override
   public <T> BatchHandler<T> inbox(Transactions own, Inbox.Handler<T> handler) {
     return new Inbox<>(
-        inboxTable, () -> own, new Readers(messaging), duplicates, JdbcOutbox::messageId, handler);
+        inboxTable,
+        () -> own,
+        limit,
+        new Readers(messaging),
+        duplicates,
+        JdbcOutbox::messageId,
+        handler);
   }
 
   @Override
@@ -154,7 +164,13 @@ final class JdbcOutbox implements Outbox, ManagedOutbox {
       Function<Delivery<T>, @Nullable String> id, BatchInboxHandler<T> handler) {
     Objects.requireNonNull(handler, "handler");
     return new Inbox<>(
-        inboxTable, () -> transactions, new Readers(messaging), duplicates, id, handler::handle);
+        inboxTable,
+        () -> transactions,
+        limit,
+        new Readers(messaging),
+        duplicates,
+        id,
+        handler::handle);
   }
 
   @Override
@@ -170,6 +186,16 @@ final class JdbcOutbox implements Outbox, ManagedOutbox {
   @Override
   public void useTransactions(Transactions transactions) {
     this.transactions = transactions;
+  }
+
+  @Override
+  public void setInboxRetention(Duration retention) {
+    inboxTable.setRetention(retention);
+  }
+
+  @Override
+  public void setPoolSize(Supplier<OptionalInt> size) {
+    limit.setPoolSize(size);
   }
 
   private static @Nullable String messageId(Delivery<?> delivery) {

@@ -2,8 +2,8 @@ package io.floatvalve.jdbc;
 
 import io.floatvalve.Messaging;
 import io.floatvalve.internal.BrokerMessaging;
-import io.floatvalve.internal.base.Bounds;
 import io.floatvalve.jdbc.internal.framework.ManagedOutbox;
+import io.floatvalve.jdbc.internal.table.InboxTable;
 import io.floatvalve.jdbc.internal.table.TableCreation;
 import java.time.Duration;
 import java.util.Objects;
@@ -27,8 +27,7 @@ final class OutboxBuilder implements Outbox.Builder, ManagedOutbox.Builder {
 
   @Override
   public Outbox.Builder inboxRetention(Duration retention) {
-    inboxRetention =
-        Bounds.within("inboxRetention", retention, Duration.ofMillis(1), Duration.ofDays(3_650));
+    inboxRetention = InboxTable.checkedRetention(retention);
     return this;
   }
 

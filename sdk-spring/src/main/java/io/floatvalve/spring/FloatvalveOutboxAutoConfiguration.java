@@ -19,6 +19,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 
@@ -29,7 +30,7 @@ import org.springframework.jdbc.datasource.ConnectionHolder;
       "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
       "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration"
     })
-@ConditionalOnClass({Outbox.class, ConnectionHolder.class})
+@ConditionalOnClass({Outbox.class, ConnectionHolder.class, DataSourcePoolMetadataProvider.class})
 @ConditionalOnBean(MessagingLifecycle.class)
 final class FloatvalveOutboxAutoConfiguration {
   @Bean
@@ -64,6 +65,6 @@ final class FloatvalveOutboxAutoConfiguration {
                     mode == InitializeSchema.ALWAYS
                         || (mode == InitializeSchema.EMBEDDED && url.contains(":h2:mem")),
                 "set floatvalve.jdbc.initialize-schema=always"));
-    return builder.inboxRetention(properties.jdbc().inboxRetention()).build();
+    return builder.build();
   }
 }

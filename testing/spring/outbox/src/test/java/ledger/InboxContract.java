@@ -9,14 +9,17 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -125,6 +128,12 @@ abstract class InboxContract extends PublishContract {
 
   @Test
   void commit_waitsForAPlainPublisher_evenOfAnEventListener() {
+    assertCommitWaitsFor(publish -> events.publishEvent(new LedgerService.BeforeCommit(publish)));
+    assertBookedOnce("a");
+  }
+
+  /** Lets the listener arrange a publish, whose first attempt is nacked. */
+  void assertCommitWaitsFor(Consumer<Runnable> arrangement) {
     try (var plain = messaging.publisher("plain", Codec.text()).open()) {
       var nacked = new AtomicBoolean();
       messaging.outcomes(
@@ -136,13 +145,12 @@ abstract class InboxContract extends PublishContract {
           () -> {
             var unused = plain.publishAsync("mail");
           };
-      listeners.then(delivery -> events.publishEvent(new LedgerService.BeforeCommit(publish)));
+      listeners.then(delivery -> arrangement.accept(publish));
 
       send("payments", "a");
 
       assertThat(nacked).isTrue();
       assertThat(Setups.texts(messaging, "plain")).containsExactly("mail");
-      assertBookedOnce("a");
     }
   }
 
@@ -178,12 +186,24 @@ abstract class InboxContract extends PublishContract {
   }
 
   @Test
-  void sixteenHandlers_shareTenConnections() {
+  void sixteenHandlers_leaveTwoOfTenConnections_forNewTransactions() {
     String[] texts = IntStream.range(0, 60).mapToObj(i -> "p" + i).toArray(String[]::new);
+    var running = new AtomicInteger();
+    var most = new AtomicInteger();
+    var eightRun = new CountDownLatch(8);
+    listeners.then(
+        delivery -> {
+          most.accumulateAndGet(running.incrementAndGet(), Math::max);
+          eightRun.countDown();
+          eightRun.await();
+          transaction(Propagation.REQUIRES_NEW).executeWithoutResult(status -> books.all());
+          running.decrementAndGet();
+        });
 
     send("payments", texts);
 
     assertBookedOnce(texts);
+    assertThat(most).hasValue(8);
   }
 
   @Test

@@ -3,11 +3,13 @@ package ledger;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.floatvalve.jdbc.Outbox;
 import io.floatvalve.testkit.DatabaseNode;
 import io.floatvalve.testkit.DatabaseProduct;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,5 +54,17 @@ class JpaOnPostgreSqlTest extends JpaTest {
     send("payments", "a");
 
     assertBookedAtTheSecondCall();
+  }
+
+  @Test
+  void inTransaction_throwsIfACaughtErrorHasEndedTheTransaction() {
+    Outbox.Work<RuntimeException> work =
+        connection -> {
+          receipts.publish("a");
+          assertThatThrownBy(() -> new JdbcTemplate(dataSource).execute("select no_such_column"))
+              .isInstanceOf(BadSqlGrammarException.class);
+        };
+
+    assertThatThrownBy(() -> outbox.inTransaction(work)).isInstanceOf(SQLException.class);
   }
 }

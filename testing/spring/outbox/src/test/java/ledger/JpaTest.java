@@ -16,4 +16,16 @@ class JpaTest extends InboxContract {
 
     assertBookedOnce("a");
   }
+
+  @Test
+  void commit_waitsForAPlainPublisher_evenOfAnEntityListener() {
+    assertCommitWaitsFor(
+        publish -> {
+          Booking booking = new Booking("b");
+          booking.whenInserted = publish;
+          books.add(booking);
+        });
+
+    assertThat(books.all()).containsExactlyInAnyOrder("a", "b");
+  }
 }

@@ -10,6 +10,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The warning for a plain publisher in a transaction, in a service without floatvalve-jdbc. */
@@ -76,6 +78,14 @@ final class PlainPublisherTest {
                     audit.publish("best effort");
                     suspending.executeWithoutResult(inner -> plain.publish("suspended"));
                     Setups.afterCommit(() -> plain.publish("after the commit"));
+                    TransactionSynchronizationManager.registerSynchronization(
+                        new TransactionSynchronization() {
+                          @Override
+                          public void afterCompletion(int outcome) {
+                            transaction.executeWithoutResult(
+                                joined -> plain.publish("in a service after the commit"));
+                          }
+                        });
                   });
               transaction.setReadOnly(true);
               transaction.executeWithoutResult(status -> plain.publish("read-only"));

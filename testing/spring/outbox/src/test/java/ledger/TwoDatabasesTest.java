@@ -8,6 +8,7 @@ import io.floatvalve.Messaging;
 import io.floatvalve.jdbc.Outbox;
 import io.floatvalve.spring.FloatvalveListener;
 import io.floatvalve.test.InMemoryMessaging;
+import java.time.Duration;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Qualifier;
@@ -90,13 +91,7 @@ final class TwoDatabasesTest {
         .withBean(Archiver.class)
         .run(
             context -> {
-              var messaging = context.getBean(InMemoryMessaging.class);
-              messaging
-                  .publisher("payments", Codec.text())
-                  .identifiedBy(id -> id)
-                  .open()
-                  .publish("a");
-              messaging.awaitIdle();
+              send(context);
 
               assertThat(rowsOfTheInbox(context, "archive")).isOne();
               assertThat(rowsOfTheInbox(context, "main")).isZero();
@@ -135,5 +130,29 @@ final class TwoDatabasesTest {
 
               assertThat(Setups.texts(messaging, "q")).containsExactly("a");
             });
+  }
+
+  @Test
+  void retention_appliesToTheOutboxBeansOfTheApplication() {
+    application
+        .withUserConfiguration(Outboxes.class)
+        .withPropertyValues("floatvalve.jdbc.inbox-retention=30d")
+        .withBean(Archiver.class)
+        .run(
+            context -> {
+              send(context);
+
+              long micros =
+                  new JdbcTemplate(context.getBean("archive", DataSource.class))
+                      .queryForObject("select expires from floatvalve_inbox", Long.class);
+              assertThat(Duration.ofMillis(micros / 1_000 - System.currentTimeMillis()))
+                  .isBetween(Duration.ofDays(29), Duration.ofDays(31));
+            });
+  }
+
+  private static void send(ApplicationContext context) {
+    var messaging = context.getBean(InMemoryMessaging.class);
+    messaging.publisher("payments", Codec.text()).identifiedBy(id -> id).open().publish("a");
+    messaging.awaitIdle();
   }
 }

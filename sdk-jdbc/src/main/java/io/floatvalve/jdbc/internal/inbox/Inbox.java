@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -63,6 +64,7 @@ public final class Inbox<T> implements BatchHandler<T> {
 
   private final InboxTable table;
   private final Supplier<Transactions> transactions;
+  private final ConnectionLimit limit;
   private final Readers readers;
   private final Duplicates duplicates;
   private final Function<Delivery<T>, @Nullable String> idOf;
@@ -71,12 +73,14 @@ public final class Inbox<T> implements BatchHandler<T> {
   public Inbox(
       InboxTable table,
       Supplier<Transactions> transactions,
+      ConnectionLimit limit,
       Readers readers,
       Duplicates duplicates,
       Function<Delivery<T>, @Nullable String> idOf,
       Handler<T> handler) {
     this.table = table;
     this.transactions = transactions;
+    this.limit = limit;
     this.readers = readers;
     this.duplicates = duplicates;
     this.idOf = Objects.requireNonNull(idOf, "id");
@@ -91,6 +95,16 @@ public final class Inbox<T> implements BatchHandler<T> {
               + " but this thread already has one");
     }
     table.awaitDatabase();
+    Semaphore permits = limit.permits();
+    permits.acquire();
+    try {
+      handleOnce(deliveries);
+    } finally {
+      permits.release();
+    }
+  }
+
+  private void handleOnce(List<Delivery<T>> deliveries) throws Exception {
     InboundDelivery first = inbound(deliveries.get(0));
     try {
       Map<UUID, Candidate<T>> fresh = distinct(deliveries);

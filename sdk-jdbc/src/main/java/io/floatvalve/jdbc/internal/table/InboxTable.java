@@ -1,5 +1,6 @@
 package io.floatvalve.jdbc.internal.table;
 
+import io.floatvalve.internal.base.Bounds;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -32,11 +33,20 @@ public final class InboxTable {
   }
 
   private final Database database;
-  private final long retentionMicros;
+  private volatile long retentionMicros;
 
   public InboxTable(Database database, Duration retention) {
     this.database = database;
-    this.retentionMicros = retention.toNanos() / 1_000;
+    setRetention(retention);
+  }
+
+  /** Applies to the rows that are inserted from now on. */
+  public void setRetention(Duration retention) {
+    retentionMicros = checkedRetention(retention).toNanos() / 1_000;
+  }
+
+  public static Duration checkedRetention(Duration retention) {
+    return Bounds.within("inboxRetention", retention, Duration.ofMillis(1), Duration.ofDays(3_650));
   }
 
   /** Must precede a transaction, because the first look at the database needs a connection too. */

@@ -48,7 +48,7 @@ public final class Sql {
     void close() throws SQLException;
   }
 
-  /** Must begin a transaction that ends with {@link #commitIfWhole}. */
+  /** Must begin a transaction that ends with {@link #commitIfWhole} or {@link #requireWhole}. */
   public static void markBeginning(Connection connection) throws SQLException {
     if (Dialect.of(connection) == Dialect.MYSQL) {
       execute(connection, "savepoint floatvalve");
@@ -56,17 +56,14 @@ public final class Sql {
   }
 
   /**
-   * Throws instead of committing if the application has caught an error that ended the transaction.
-   * PostgreSQL would answer the COMMIT by rolling back. After a deadlock, MySQL would commit only
-   * the statements that have followed it.
+   * Throws if the application has caught an error that ended the transaction. PostgreSQL would
+   * answer the COMMIT by rolling back. After a deadlock, MySQL would commit only the statements
+   * that have followed it.
    */
-  public static void commitIfWhole(Connection connection) throws SQLException {
+  public static void requireWhole(Connection connection) throws SQLException {
     Dialect dialect = Dialect.of(connection);
     if (dialect == Dialect.POSTGRESQL) {
-      // The query fails in an aborted transaction, and needs no round trip of its own.
-      try (PreparedStatement statement = connection.prepareStatement("select 1; commit")) {
-        statement.execute();
-      }
+      execute(connection, "select 1"); // fails in an aborted transaction
     } else if (dialect == Dialect.MYSQL) {
       try {
         execute(connection, "release savepoint floatvalve");
@@ -74,6 +71,17 @@ public final class Sql {
         throw new SQLTransactionRollbackException(
             "the transaction has ended early, as after a deadlock or a TRUNCATE", "40000", e);
       }
+    }
+  }
+
+  /** Like {@link #requireWhole} and a commit, which need only one round trip on PostgreSQL. */
+  public static void commitIfWhole(Connection connection) throws SQLException {
+    if (Dialect.of(connection) == Dialect.POSTGRESQL) {
+      try (PreparedStatement statement = connection.prepareStatement("select 1; commit")) {
+        statement.execute();
+      }
+    } else {
+      requireWhole(connection);
     }
     connection.commit();
   }

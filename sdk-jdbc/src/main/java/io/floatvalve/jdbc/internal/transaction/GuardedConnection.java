@@ -27,6 +27,14 @@ public final class GuardedConnection implements InvocationHandler {
             new GuardedConnection(target));
   }
 
+  /** Returns the connection behind a guarded one, and any other one itself. */
+  public static Connection targetOf(Connection connection) {
+    return Proxy.isProxyClass(connection.getClass())
+            && Proxy.getInvocationHandler(connection) instanceof GuardedConnection guard
+        ? guard.target
+        : connection;
+  }
+
   @Override
   @SuppressWarnings("ReferenceEquality") // a connection equals only itself
   public @Nullable Object invoke(

@@ -42,7 +42,6 @@ final class StarterHints implements RuntimeHintsRegistrar {
           "jakarta.validation.Validator",
           "javax.sql.DataSource",
           "org.springframework.amqp.support.converter.MessageConverter",
-          "org.springframework.transaction.support.TransactionSynchronizationManager",
           "tools.jackson.databind.json.JsonMapper");
 
   /** The inbox calls their method {@code getDataSource} by its name. */

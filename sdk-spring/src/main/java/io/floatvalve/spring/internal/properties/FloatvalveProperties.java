@@ -53,16 +53,17 @@ public record FloatvalveProperties(
   public static final String RABBIT_LISTENERS = "floatvalve.rabbit-listeners";
 
   /**
-   * The properties {@code floatvalve.jdbc.*}, for the starter's {@code Outbox} bean.
+   * The properties {@code floatvalve.jdbc.*}.
    *
-   * @param enabled {@code false} leaves out the bean. Only a condition reads it
-   * @param initializeSchema in which databases the outbox creates missing tables
-   * @param inboxRetention how long the inbox remembers a message
+   * @param enabled {@code false} leaves out the starter's {@code Outbox} bean. Only a condition
+   *     reads it
+   * @param initializeSchema in which databases that bean creates missing tables
+   * @param inboxRetention how long the inbox of each {@code Outbox} bean remembers a message
    */
   public record Jdbc(
       @DefaultValue("true") String enabled,
       @DefaultValue("embedded") InitializeSchema initializeSchema,
-      @DefaultValue("7d") @DurationUnit(ChronoUnit.DAYS) Duration inboxRetention) {}
+      @DurationUnit(ChronoUnit.DAYS) @Nullable Duration inboxRetention) {}
 
   /** The same choices as in Spring Boot's {@code spring.sql.init.mode}. */
   public enum InitializeSchema {

@@ -1,6 +1,8 @@
 package io.floatvalve.spring.internal.transaction;
 
 import io.floatvalve.jdbc.OutboxPublisher;
+import io.floatvalve.jdbc.internal.table.Sql;
+import io.floatvalve.jdbc.internal.transaction.GuardedConnection;
 import io.floatvalve.jdbc.internal.transaction.Transactions;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -14,19 +16,19 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
-import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Lets an outbox join and begin Spring's transactions on one {@code DataSource}. Thread-safe. */
 public final class SpringTransactions implements Transactions {
-  /** Carries the exception of a check through Spring's callbacks. */
-  private static final class FailedCheck extends RuntimeException {
-    private static final long serialVersionUID = 1;
-    final SQLException failure;
+  private record Joined(ConnectionHolder holder, TrackedTransaction transaction) implements Open {
+    @Override
+    public Connection connection() {
+      return holder.getConnection();
+    }
 
-    FailedCheck(SQLException failure) {
-      super(failure);
-      this.failure = failure;
+    @Override
+    public void afterCommit(Runnable task) {
+      transaction.runAtEnd(task);
     }
   }
 
@@ -53,9 +55,12 @@ public final class SpringTransactions implements Transactions {
     return (ConnectionHolder) TransactionSynchronizationManager.getResource(dataSource);
   }
 
-  private @Nullable TrackedTransaction alive() {
-    TrackedTransaction transaction = TransactionTracker.on(holder());
-    return transaction != null && transaction.isAlive() ? transaction : null;
+  private @Nullable Joined alive() {
+    ConnectionHolder holder = holder();
+    TrackedTransaction transaction = TransactionTracker.on(holder);
+    return holder != null && transaction != null && transaction.isAlive()
+        ? new Joined(holder, transaction)
+        : null;
   }
 
   @Override
@@ -65,25 +70,25 @@ public final class SpringTransactions implements Transactions {
 
   @Override
   public @Nullable Open owning(Connection connection, String publisher) {
-    TrackedTransaction transaction = alive();
-    if ((transaction == null || !transaction.hasHandedOut(connection)) && !isBound(connection)) {
+    if (!isBound(connection)) {
       return null;
     }
-    if (transaction == null) {
+    Joined joined = alive();
+    if (joined == null) {
       throw missing(publisher);
     }
-    if (transaction.readOnly) {
+    if (joined.transaction.execution.isReadOnly()) {
       throw new IllegalStateException(
           publisher + ": the transaction is read-only, but the outbox must insert a row");
     }
-    return transaction;
+    return joined;
   }
 
   private boolean isBound(Connection connection) {
     ConnectionHolder holder = holder();
     return holder != null
         && holder.getConnectionHandle() != null
-        && DataSourceUtils.getTargetConnection(connection)
+        && DataSourceUtils.getTargetConnection(GuardedConnection.targetOf(connection))
             .equals(DataSourceUtils.getTargetConnection(holder.getConnection()));
   }
 
@@ -101,8 +106,9 @@ public final class SpringTransactions implements Transactions {
         new IllegalStateException(
             publisher
                 + ": the message is not published, because the transaction has already ended."
-                + " Publish before the commit, as in @TransactionalEventListener(phase ="
-                + " BEFORE_COMMIT)");
+                + " Replace @TransactionalEventListener by @EventListener, which runs in the"
+                + " transaction. The phase BEFORE_COMMIT does too, but misses events that are"
+                + " raised during the commit");
     // Spring does not pass on what a callback throws after the end of its transaction.
     LoggerFactory.getLogger(OutboxPublisher.class).error("{}", ended.getMessage());
     return ended;
@@ -110,55 +116,42 @@ public final class SpringTransactions implements Transactions {
 
   @Override
   public <E extends Exception> void run(Work<E> work) throws SQLException, E {
-    TrackedTransaction outer = alive();
-    if (outer == null) {
-      runIn(manager.get(), own, work);
-    } else {
-      runIn(outer.manager, TransactionDefinition.withDefaults(), work);
+    Joined outer = alive();
+    if (outer != null) {
+      PlatformTransactionManager ofOuter = outer.transaction.manager;
+      TransactionStatus status = ofOuter.getTransaction(TransactionDefinition.withDefaults());
+      runOrRollBack(ofOuter, status, work);
+      ofOuter.commit(status);
+      return;
     }
+    this.<E>runChecked(
+        connection -> {
+          Sql.markBeginning(connection);
+          work.run(connection);
+        },
+        Sql::requireWhole);
   }
 
   @Override
   public <E extends Exception> void runChecked(Work<E> work, Work<RuntimeException> check)
       throws SQLException, E {
-    try {
-      this.<E>runIn(
-          manager.get(),
-          own,
-          connection -> {
-            work.run(connection);
-            runLastBeforeCommit(check, connection);
-          });
-    } catch (FailedCheck e) {
-      throw e.failure;
-    }
-  }
-
-  /** The callbacks that the work has registered, such as event listeners, are part of it. */
-  private static void runLastBeforeCommit(Work<RuntimeException> check, Connection connection)
-      throws SQLException {
-    if (!TransactionSynchronizationManager.isSynchronizationActive()) {
-      check.run(connection);
-      return;
-    }
-    TransactionSynchronizationManager.registerSynchronization(
-        new TransactionSynchronization() {
-          @Override
-          public void beforeCommit(boolean readOnly) {
-            try {
-              check.run(connection);
-            } catch (SQLException e) {
-              throw new FailedCheck(e);
-            }
-          }
+    PlatformTransactionManager chosen = manager.get();
+    TransactionStatus status = chosen.getTransaction(own);
+    var last = new LastCheck(status, check);
+    this.<E>runOrRollBack(
+        chosen,
+        status,
+        connection -> {
+          work.run(connection);
+          last.schedule(connection);
         });
+    last.commit(chosen);
   }
 
   /** A {@code TransactionTemplate} would replace the work's exception by that of the rollback. */
-  private <E extends Exception> void runIn(
-      PlatformTransactionManager chosen, TransactionDefinition definition, Work<E> work)
+  private <E extends Exception> void runOrRollBack(
+      PlatformTransactionManager chosen, TransactionStatus status, Work<E> work)
       throws SQLException, E {
-    TransactionStatus status = chosen.getTransaction(definition);
     try {
       Open begun = alive();
       if (begun == null) {
@@ -166,7 +159,7 @@ public final class SpringTransactions implements Transactions {
             chosen.getClass().getName()
                 + " has begun a transaction without a JDBC connection of the outbox's DataSource");
       }
-      work.run(begun.connection());
+      work.run(GuardedConnection.of(begun.connection()));
     } catch (Throwable e) { // the code of the application can throw anything
       try {
         chosen.rollback(status);
@@ -175,6 +168,5 @@ public final class SpringTransactions implements Transactions {
       }
       throw e;
     }
-    chosen.commit(status);
   }
 }

@@ -1,13 +1,9 @@
 package io.floatvalve.spring.internal.transaction;
 
-import io.floatvalve.jdbc.internal.transaction.GuardedConnection;
-import io.floatvalve.jdbc.internal.transaction.Transactions;
-import java.sql.Connection;
 import java.util.HashSet;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
-import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
@@ -15,40 +11,24 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * calls entity listeners. It ends before any other callback learns of the outcome. Used by one
  * thread.
  */
-final class TrackedTransaction implements Transactions.Open, TransactionSynchronization {
+final class TrackedTransaction implements TransactionSynchronization {
   final PlatformTransactionManager manager;
-  final boolean readOnly;
-  private final ConnectionHolder holder;
-  private final Set<Runnable> wakeUps = new HashSet<>();
-  private @Nullable Connection guarded;
+  final TransactionExecution execution;
+  private final Set<Runnable> atEnd = new HashSet<>();
   private boolean alive = true;
 
-  TrackedTransaction(
-      PlatformTransactionManager manager, ConnectionHolder holder, boolean readOnly) {
+  TrackedTransaction(PlatformTransactionManager manager, TransactionExecution execution) {
     this.manager = manager;
-    this.holder = holder;
-    this.readOnly = readOnly;
+    this.execution = execution;
   }
 
   boolean isAlive() {
     return alive;
   }
 
-  boolean hasHandedOut(Connection connection) {
-    return guarded != null && guarded.equals(connection);
-  }
-
-  @Override
-  public Connection connection() {
-    if (guarded == null) {
-      guarded = GuardedConnection.of(holder.getConnection());
-    }
-    return guarded;
-  }
-
-  @Override
-  public void afterCommit(Runnable task) {
-    wakeUps.add(task);
+  /** Also runs the task after a failure, because a commit that has thrown may have succeeded. */
+  void runAtEnd(Runnable task) {
+    atEnd.add(task);
   }
 
   @Override
@@ -61,11 +41,10 @@ final class TrackedTransaction implements Transactions.Open, TransactionSynchron
     end();
   }
 
-  /** Also wakes the relay after a failure, because a commit that has thrown may have succeeded. */
   void end() {
     if (alive) {
       alive = false;
-      wakeUps.forEach(Runnable::run);
+      atEnd.forEach(Runnable::run);
     }
   }
 

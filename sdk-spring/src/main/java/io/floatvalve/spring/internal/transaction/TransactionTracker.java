@@ -3,6 +3,8 @@ package io.floatvalve.spring.internal.transaction;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -28,8 +30,24 @@ public final class TransactionTracker implements TransactionExecutionListener {
     this.manager = manager;
   }
 
+  /** Returns a post processor that attaches a tracker to each manager. */
+  public static BeanPostProcessor forAllBeans() {
+    return new BeanPostProcessor() {
+      @Override
+      public Object postProcessBeforeInitialization(Object bean, String name) {
+        if (bean instanceof AbstractPlatformTransactionManager manager) {
+          attachTo(manager);
+        }
+        return bean;
+      }
+    };
+  }
+
   /** Begins to track the transactions of a manager, unless that has happened before. */
   public static void attachTo(AbstractPlatformTransactionManager manager) {
+    if (AopUtils.isAopProxy(manager)) {
+      return; // its final methods would not reach the target, which is tracked as a bean
+    }
     List<TransactionExecutionListener> all =
         new ArrayList<>(manager.getTransactionExecutionListeners());
     if (all.stream().noneMatch(TransactionTracker.class::isInstance)) {
@@ -49,7 +67,7 @@ public final class TransactionTracker implements TransactionExecutionListener {
   public void afterBegin(TransactionExecution execution, @Nullable Throwable failure) {
     ConnectionHolder holder = holderOf(execution);
     if (failure == null && holder != null && on(holder) == null) {
-      var transaction = new TrackedTransaction(manager, holder, execution.isReadOnly());
+      var transaction = new TrackedTransaction(manager, execution);
       TransactionSynchronizationManager.bindResource(holder, transaction);
       if (TransactionSynchronizationManager.isSynchronizationActive()) {
         TransactionSynchronizationManager.registerSynchronization(transaction);
@@ -70,7 +88,7 @@ public final class TransactionTracker implements TransactionExecutionListener {
   private static void forget(TransactionExecution execution) {
     ConnectionHolder holder = holderOf(execution);
     TrackedTransaction transaction = on(holder);
-    if (holder != null && transaction != null) {
+    if (holder != null && transaction != null && transaction.execution.equals(execution)) {
       TransactionSynchronizationManager.unbindResource(holder);
       transaction.end();
     }
