@@ -199,7 +199,7 @@ final class Facts {
             (lost ? "none" : "open for " + TextFormat.time(opened))
                 + (reopened > 0 ? ", reconnected " + TextFormat.count(reopened, "time") : "")));
     if (!lastLoss.isEmpty()) {
-      facts.add(new Fact("last error", lastLoss));
+      facts.add(new Fact("last disconnect", lastLoss));
     }
   }
 

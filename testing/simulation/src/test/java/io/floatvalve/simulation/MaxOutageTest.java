@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -283,6 +284,29 @@ final class MaxOutageTest {
         .singleElement()
         .asString()
         .contains("10 messages waiting for a retry", "maxOutage");
+  }
+
+  /** The calls that a crash of the database interrupts have other errors than the later ones. */
+  @Test
+  void otherErrorsAtTheStartOfAnOutage_doNotAdviseBackOffOn() {
+    AtomicInteger calls = new AtomicInteger();
+    instance = time.broker.connect(MessagingSettings.DEFAULTS);
+    instance
+        .consumer(QUEUE)
+        .backOffOn(RejectedExecutionException.class)
+        .start(
+            delivery -> {
+              throw calls.incrementAndGet() <= 4
+                  ? new IllegalStateException()
+                  : new RejectedExecutionException();
+            });
+
+    publish(300, 10, 1);
+
+    assertThat(instance.health().findings())
+        .map(each -> each.code())
+        .contains("backing-off")
+        .doesNotContain("handlers-failing");
   }
 
   @Test

@@ -25,10 +25,15 @@ final class FailureRules {
   private FailureRules() {}
 
   static Optional<Finding> handlersFailing(ConsumerSnapshot s) {
-    if (!isFailing(s)) {
+    Failing failing = s.failing();
+    // The calls that the start of an outage interrupts often have other errors than the later ones.
+    boolean explainedByOutage =
+        s.isBackingOff()
+            && failing.source() == Failing.Source.HANDLER
+            && !failing.outage().equals(Failing.PAST_MAX_OUTAGE);
+    if (!isFailing(s) || explainedByOutage) {
       return Optional.empty();
     }
-    Failing failing = s.failing();
     return Optional.of(
         new Finding(
             "handlers-failing",

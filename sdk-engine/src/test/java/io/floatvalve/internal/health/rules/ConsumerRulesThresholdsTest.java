@@ -459,7 +459,7 @@ final class ConsumerRulesThresholdsTest {
     assertThat(text)
         .contains("400 per second", "4 of 16 are busy")
         .contains("process paused  for 500 ms")
-        .contains("last error      reset by peer")
+        .contains("last disconnect reset by peer")
         .contains("9 more to this consumer", "too many messages are unacknowledged")
         .contains("5 messages, partly acknowledged batches: 3")
         .contains("alarm           memory");
@@ -475,7 +475,7 @@ final class ConsumerRulesThresholdsTest {
     assertThat(text)
         .contains("stored          10 B")
         .doesNotContain(
-            "process paused", "last error", "partly", "alarm", "draining", "rate limit");
+            "process paused", "last disconnect", "partly", "alarm", "draining", "rate limit");
     assertThat(builder(consumer -> consumer.partlyAcked = 3).explain().text())
         .contains("4 messages, partly acknowledged batches: 3");
     assertThat(builder(consumer -> consumer.partlyAcked = 0).explain().text())

@@ -449,7 +449,7 @@ final class PublisherRulesTest {
   void explanation_containsOnlyKnownValues() {
     PublisherSnapshotBuilder builder = new PublisherSnapshotBuilder();
     assertThat(builder.explain().text())
-        .doesNotContain("process paused", "blocked", "last error", "alarm");
+        .doesNotContain("process paused", "blocked", "last disconnect", "alarm");
     builder.processPause = millis(500);
     builder.blockedReason = "low on memory";
     builder.view =
