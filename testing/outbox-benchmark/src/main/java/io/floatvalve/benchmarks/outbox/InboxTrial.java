@@ -1,5 +1,7 @@
 package io.floatvalve.benchmarks.outbox;
 
+import static io.floatvalve.testkit.Eventually.eventually;
+
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.MessageConsumer;
@@ -16,6 +18,8 @@ import java.util.concurrent.TimeUnit;
 
 /** Drains a full queue through an inbox, whose handler inserts an order for each message. */
 final class InboxTrial {
+  private static final Duration LIMIT = Duration.ofMinutes(3);
+
   private final Database database;
   private final Broker broker;
   private final boolean inSpring;
@@ -26,27 +30,29 @@ final class InboxTrial {
     this.broker = broker;
   }
 
-  /** Returns the messages per second. */
+  /** Returns the messages per second of the last third. The others let the compilers finish. */
   double run(int messages, boolean batches) throws Exception {
     Outbox.createTables(database.pool());
     database.truncate("floatvalve_inbox");
     database.truncate("orders");
     String destination = broker.newDestination();
     CountDownLatch left = new CountDownLatch(messages);
-    double seconds;
+    double rate;
     try (Messaging messaging = broker.newMessaging()) {
       fill(messaging, destination, messages);
       Runnable consumer = prepare(messaging, destination, batches, left);
-      long start = System.nanoTime();
       consumer.run();
-      left.await(2, TimeUnit.MINUTES);
-      seconds = Trials.secondsSince(start);
+      eventually().atMost(LIMIT).until(() -> left.getCount() <= messages / 3);
+      long start = System.nanoTime();
+      long measured = left.getCount();
+      left.await(LIMIT.toSeconds(), TimeUnit.SECONDS);
+      rate = measured / Trials.secondsSince(start);
     }
     int orders = database.count("orders");
     if (orders != messages) {
       throw new IllegalStateException(messages + " messages have led to " + orders + " orders");
     }
-    return messages / seconds;
+    return rate;
   }
 
   /** Returns a task that starts the consumer. */

@@ -133,10 +133,8 @@ public final class Measurements {
   private void inbox() throws Exception {
     InboxTrial trial =
         new InboxTrial(database, broker, contestant == Contestant.FLOATVALVE_IN_SPRING);
-    trial.run(scaled(15_000), false);
-    trial.run(scaled(30_000), true);
-    double single = trial.run(scaled(15_000), false);
-    double batches = trial.run(scaled(50_000), true);
+    double single = trial.run(scaled(90_000), false);
+    double batches = trial.run(scaled(180_000), true);
     Figure.print("an inbox, messages per second", single);
     Figure.print("an inbox with batches of 100, messages per second", batches);
     Figure.print("the ratio of these two", batches / single);
