@@ -1,9 +1,12 @@
 package io.floatvalve.spring.internal.transaction;
 
+import io.floatvalve.jdbc.internal.table.Sql;
+import io.floatvalve.jdbc.internal.transaction.GuardedConnection;
 import io.floatvalve.jdbc.internal.transaction.Transactions.Work;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -17,6 +20,7 @@ final class LastCheck {
   private final TransactionStatus status;
   private final Work<RuntimeException> check;
   private @Nullable SQLException failure;
+  private boolean passed;
 
   LastCheck(TransactionStatus status, Work<RuntimeException> check) {
     this.status = status;
@@ -40,12 +44,32 @@ final class LastCheck {
               throw new IllegalStateException("the transaction must not commit", e);
             }
           }
+
+          @Override
+          public void afterCompletion(int outcome) {
+            if (outcome == STATUS_UNKNOWN && !passed) {
+              rollBack(connection);
+            }
+          }
         });
   }
 
   private void run(Connection connection) throws SQLException {
     status.flush();
     check.run(connection);
+    passed = true;
+  }
+
+  /**
+   * If a callback throws a {@code TransactionException} before the commit, Spring does not roll
+   * back. It would then commit by switching auto-commit on, although the work has failed.
+   */
+  private static void rollBack(Connection connection) {
+    try {
+      GuardedConnection.targetOf(connection).rollback();
+    } catch (SQLException e) {
+      LoggerFactory.getLogger(LastCheck.class).debug("the connection is lost: {}", Sql.describe(e));
+    }
   }
 
   /** Throws the check's own exception, even if Spring has replaced it by that of the rollback. */

@@ -39,6 +39,9 @@ final class TrackedTransaction implements TransactionSynchronization {
   @Override
   public void afterCompletion(int status) {
     end();
+    if (status == STATUS_UNKNOWN) { // Spring may not call the tracker again
+      TransactionTracker.forget(execution);
+    }
   }
 
   void end() {

@@ -85,7 +85,7 @@ public final class TransactionTracker implements TransactionExecutionListener {
     forget(execution);
   }
 
-  private static void forget(TransactionExecution execution) {
+  static void forget(TransactionExecution execution) {
     ConnectionHolder holder = holderOf(execution);
     TrackedTransaction transaction = on(holder);
     if (holder != null && transaction != null && transaction.execution.equals(execution)) {
