@@ -8,15 +8,18 @@
   </parent>
   <artifactId>floatvalve-testing-spring-outbox-boot-4</artifactId>
   <name>Floatvalve testing/spring/outbox/boot-4</name>
+  <!-- Without their versions, Maven could not read this POM with -Dboot.version=3... -->
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-flyway</artifactId>
+      <version>${boot.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-liquibase</artifactId>
+      <version>${boot.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
