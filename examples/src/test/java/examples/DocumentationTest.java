@@ -117,7 +117,6 @@ class DocumentationTest {
         abstract boolean exists(String customer);
         record Invoice() {}
         abstract Invoice invoiceFor(Order order);
-        abstract boolean isBilled(String messageId);
         abstract void insertAll(List<Delivery<Order>> deliveries);
         abstract void insert(java.sql.Connection connection, Order order);
         abstract void resize(Image image);
