@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -50,8 +49,8 @@ public interface Library extends Closeable {
   /** How long a service on a plain client waits for its calls or confirms when it closes. */
   int CLOSE_SECONDS = 20;
 
-  /** The limit on unconfirmed or unacknowledged messages at top speed, if a library needs one. */
-  int WINDOW = 1_000;
+  /** The prefetch of a plain client at top speed. */
+  int PREFETCH = 1_000;
 
   /** As many as Floatvalve has handlers by default. */
   int RELAY_CONSUMERS = Consuming.UNORDERED.handlers;
@@ -61,10 +60,7 @@ public interface Library extends Closeable {
     return address.isPulsar() ? new PlainPulsar(address, usage) : new PlainRabbit(address, usage);
   }
 
-  /**
-   * Publishes {@code progress.total()} messages, each at its planned time, and waits for the
-   * confirms.
-   */
+  /** Publishes {@code progress.total()} messages, and waits for the confirms. */
   default void publish(String queue, byte[] payload, Progress progress) throws Exception {
     throw new UnsupportedOperationException();
   }
@@ -72,11 +68,6 @@ public interface Library extends Closeable {
   /** Consumes {@code progress.total()} messages. */
   default void consume(String queue, Progress progress) throws Exception {
     throw new UnsupportedOperationException();
-  }
-
-  /** Returns how many messages a run consumes. A very slow client gets fewer than the others. */
-  default int messagesToConsume(int usual) {
-    return usual;
   }
 
   default Sender openSender(String queue) throws IOException {
@@ -103,12 +94,12 @@ public interface Library extends Closeable {
    * Starts to publish each message of one queue to another, and counts the confirms. Except in
    * Floatvalve, {@link #RELAY_CONSUMERS} consumers wait for each confirm before they acknowledge.
    */
-  default void relay(String from, String to, AtomicInteger confirmed) throws Exception {
+  default void relay(String from, String to, Progress confirmed) throws Exception {
     throw new UnsupportedOperationException();
   }
 
   /** Like {@link #relay}, but one consumer never waits, and acknowledges as the confirms arrive. */
-  default void relayPipelined(String from, String to, AtomicInteger confirmed) throws Exception {
+  default void relayPipelined(String from, String to, Progress confirmed) throws Exception {
     throw new UnsupportedOperationException();
   }
 

@@ -8,9 +8,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.ConsumerBuilder;
@@ -19,14 +19,13 @@ import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.ProducerBuilder;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.PulsarClientException;
-import org.apache.pulsar.client.api.SubscriptionInitialPosition;
 import org.apache.pulsar.client.api.SubscriptionType;
 import org.apache.pulsar.client.api.TypedMessageBuilder;
 
 /** Pulsar's client. A listener passes messages to a pool of threads, unless there are workers. */
 public final class PlainPulsar implements Library {
   private static final int PIPELINED_RECEIVE_QUEUE = 5_000;
-  private static final int ACKNOWLEDGED_ENTRIES = 25;
+  public static final int ACKNOWLEDGED_ENTRIES = 25;
 
   private final Usage usage;
   private final PulsarClient client;
@@ -47,20 +46,24 @@ public final class PlainPulsar implements Library {
     client = address.configure(PulsarClient.builder().serviceUrl(address.url())).build();
   }
 
+  /** Only the client's memory limit restricts the unconfirmed messages. */
   @Override
   public void publish(String topic, byte[] payload, Progress progress) throws Exception {
     try (Producer<byte[]> producer =
         client
             .newProducer()
             .topic(topic)
-            .maxPendingMessages(WINDOW)
+            .enableBatching(usage.batches)
             .blockIfQueueFull(true)
             .sendTimeout(0, TimeUnit.SECONDS)
             .create()) {
       for (int i = 0; i < progress.total(); i++) {
-        int message = i;
-        progress.awaitPlannedTime(i);
-        var unused = producer.sendAsync(payload).thenAccept(id -> progress.countMessage(message));
+        String key = usage.key(i);
+        TypedMessageBuilder<byte[]> message = producer.newMessage().value(payload);
+        var unused =
+            (key == null ? message : message.key(key))
+                .sendAsync()
+                .thenAccept(id -> progress.countMessage());
       }
       progress.awaitAllMessages();
     }
@@ -68,16 +71,32 @@ public final class PlainPulsar implements Library {
 
   @Override
   public void consume(String topic, Progress progress) throws Exception {
-    try (Consumer<byte[]> consumer =
-        sharedConsumer(topic)
-            .subscriptionInitialPosition(SubscriptionInitialPosition.Earliest)
-            .receiverQueueSize(WINDOW)
-            .subscribe()) {
+    try (Consumer<byte[]> consumer = sharedConsumer(topic).subscribe()) {
       for (int i = 0; i < progress.total(); i++) {
         Message<byte[]> message = consumer.receive();
-        progress.countMessage(i);
+        progress.countMessage();
         var unused = consumer.acknowledgeAsync(message);
       }
+    }
+  }
+
+  /** Has as many open calls as Floatvalve, and acknowledges each message when its call ends. */
+  public void consumeWithoutBlocking(String topic, Progress progress, Executor calls)
+      throws Exception {
+    Semaphore open = new Semaphore(Consuming.UNORDERED.handlers);
+    try (Consumer<byte[]> consumer = sharedConsumer(topic).subscribe()) {
+      for (int i = 0; i < progress.total(); i++) {
+        Message<byte[]> message = consumer.receive();
+        open.acquire();
+        var unused =
+            CompletableFuture.runAsync(progress::countMessage, calls)
+                .thenRun(
+                    () -> {
+                      var unusedToo = consumer.acknowledgeAsync(message);
+                      open.release();
+                    });
+      }
+      progress.awaitAllMessages();
     }
   }
 
@@ -120,7 +139,7 @@ public final class PlainPulsar implements Library {
   }
 
   @Override
-  public void relay(String from, String to, AtomicInteger confirmed) throws IOException {
+  public void relay(String from, String to, Progress confirmed) throws IOException {
     Sender out = openSender(to);
     Duration wait = Duration.ofMillis(100);
     Usage oneThread = new Usage().consuming(Consuming.UNORDERED, 1, wait).workers(1, wait);
@@ -129,7 +148,7 @@ public final class PlainPulsar implements Library {
           if (!out.send(numbers.get(0))) {
             throw new IOException("The message was not confirmed");
           }
-          confirmed.incrementAndGet();
+          confirmed.countMessage();
         };
     for (int i = 0; i < RELAY_CONSUMERS; i++) {
       workers.add(new PulsarWorkers(client, from, oneThread, handler));
@@ -138,12 +157,12 @@ public final class PlainPulsar implements Library {
 
   /** The client's memory limit blocks the listener if the confirms fall behind. */
   @Override
-  public void relayPipelined(String from, String to, AtomicInteger confirmed) throws IOException {
+  public void relayPipelined(String from, String to, Progress confirmed) throws IOException {
     Producer<byte[]> out =
         client
             .newProducer()
             .topic(to)
-            .enableBatching(usage.batchesInRelay)
+            .enableBatching(usage.batches)
             .blockIfQueueFull(true)
             .create();
     sharedConsumer(from)
@@ -151,6 +170,9 @@ public final class PlainPulsar implements Library {
         .messageListener(
             (consumer, message) -> {
               TypedMessageBuilder<byte[]> copy = out.newMessage().value(message.getData());
+              if (usage.relaysHeaders) {
+                copy.properties(message.getProperties());
+              }
               if (!usage.relayDelay.isZero()) {
                 copy.deliverAfter(usage.relayDelay.toMillis(), TimeUnit.MILLISECONDS);
               }
@@ -159,7 +181,7 @@ public final class PlainPulsar implements Library {
                       .whenComplete(
                           (id, failure) -> {
                             if (failure == null) {
-                              confirmed.incrementAndGet();
+                              confirmed.countMessage();
                               var unusedToo = consumer.acknowledgeAsync(message);
                             } else {
                               consumer.negativeAcknowledge(message);

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -51,16 +50,14 @@ public final class PlainRabbit implements Library {
           (tag, multiple) -> unconfirmed.completeFutures(tag, multiple, true),
           (tag, multiple) -> unconfirmed.completeFutures(tag, multiple, false));
       for (int i = 0; i < progress.total(); i++) {
-        int message = i;
         long tag = i + 1L;
-        progress.awaitPlannedTime(i);
         var unused =
             unconfirmed
                 .add(tag)
                 .thenAccept(
                     confirmed -> {
                       if (confirmed) {
-                        progress.countMessage(message);
+                        progress.countMessage();
                       }
                     });
         var properties =
@@ -77,7 +74,7 @@ public final class PlainRabbit implements Library {
   @Override
   public void consume(String queue, Progress progress) throws Exception {
     try (Channel channel = connection.createChannel()) {
-      channel.basicQos(WINDOW);
+      channel.basicQos(PREFETCH);
       channel.basicConsume(
           queue,
           false,
@@ -87,10 +84,10 @@ public final class PlainRabbit implements Library {
                 String consumer, Envelope envelope, AMQP.BasicProperties properties, byte[] body)
                 throws IOException {
               long tag = envelope.getDeliveryTag();
-              if (tag % (WINDOW / 4) == 0 || tag == progress.total()) {
+              if (tag % (PREFETCH / 4) == 0 || tag == progress.total()) {
                 channel.basicAck(tag, true);
               }
-              progress.countMessage((int) tag);
+              progress.countMessage();
             }
           });
       progress.awaitAllMessages();
@@ -133,7 +130,7 @@ public final class PlainRabbit implements Library {
   }
 
   @Override
-  public void relay(String from, String to, AtomicInteger confirmed) throws Exception {
+  public void relay(String from, String to, Progress confirmed) throws Exception {
     relays = new RabbitRelays(factory.clone());
     for (int i = 0; i < RELAY_CONSUMERS; i++) {
       relays.startWaiting(from, to, confirmed);
@@ -141,7 +138,7 @@ public final class PlainRabbit implements Library {
   }
 
   @Override
-  public void relayPipelined(String from, String to, AtomicInteger confirmed) throws Exception {
+  public void relayPipelined(String from, String to, Progress confirmed) throws Exception {
     relays = new RabbitRelays(factory.clone());
     relays.startPipelined(from, to, confirmed);
   }
@@ -175,6 +172,7 @@ public final class PlainRabbit implements Library {
 
   /** The futures of unconfirmed messages, by delivery tag. */
   private static final class Unconfirmed {
+    private static final int WINDOW = 10_000; // so high that only the broker slows the publisher
     private static final int MASK = Integer.highestOneBit(4 * WINDOW) - 1;
 
     private final Semaphore room = new Semaphore(WINDOW);

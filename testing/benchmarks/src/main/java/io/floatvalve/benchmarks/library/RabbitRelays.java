@@ -3,13 +3,13 @@ package io.floatvalve.benchmarks.library;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
-import com.rabbitmq.client.MessageProperties;
+import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.impl.ForgivingExceptionHandler;
+import io.floatvalve.benchmarks.Progress;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Relays that are written by hand on amqp-client. They publish on a connection of their own, so
@@ -42,7 +42,7 @@ final class RabbitRelays {
   }
 
   /** Starts one consumer that waits for each confirm. */
-  void startWaiting(String from, String to, AtomicInteger confirmed) throws IOException {
+  void startWaiting(String from, String to, Progress confirmed) throws IOException {
     Channel in = consuming.createChannel();
     Channel out = openOutput();
     in.basicQos(WAITING_PREFETCH);
@@ -50,9 +50,9 @@ final class RabbitRelays {
         from,
         (consumer, delivery) -> {
           try {
-            publish(out, to, delivery.getBody());
+            publish(out, to, delivery);
             out.waitForConfirmsOrDie(Library.CLOSE_SECONDS * 1_000L);
-            confirmed.incrementAndGet();
+            confirmed.countMessage();
             in.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
           } catch (InterruptedException | TimeoutException e) {
             throw new IOException("The message was not confirmed", e);
@@ -65,18 +65,19 @@ final class RabbitRelays {
    * Both channels number their messages from 1, and each delivery is published once. So a confirm
    * has the delivery tag of its input, and a confirm of many messages becomes one acknowledgement.
    */
-  void startPipelined(String from, String to, AtomicInteger confirmed) throws IOException {
+  void startPipelined(String from, String to, Progress confirmed) throws IOException {
     Channel in = consuming.createChannel();
     Channel out = openOutput();
     out.addConfirmListener(
         (tag, multiple) -> {
-          confirmed.accumulateAndGet((int) tag, Math::max); // One queue confirms in order.
+          while (confirmed.done() < tag) { // One queue confirms in order.
+            confirmed.countMessage();
+          }
           in.basicAck(tag, multiple);
         },
         (tag, multiple) -> in.basicNack(tag, multiple, true));
     in.basicQos(PIPELINED_PREFETCH);
-    in.basicConsume(
-        from, (consumer, delivery) -> publish(out, to, delivery.getBody()), consumer -> {});
+    in.basicConsume(from, (consumer, delivery) -> publish(out, to, delivery), consumer -> {});
   }
 
   /** A returned message is confirmed too, so the relay must stop before it acknowledges it. */
@@ -87,8 +88,8 @@ final class RabbitRelays {
     return out;
   }
 
-  private static void publish(Channel out, String queue, byte[] payload) throws IOException {
-    out.basicPublish("", queue, true, MessageProperties.MINIMAL_PERSISTENT_BASIC, payload);
+  private static void publish(Channel out, String queue, Delivery delivery) throws IOException {
+    out.basicPublish("", queue, true, delivery.getProperties(), delivery.getBody());
   }
 
   void close() {

@@ -20,7 +20,8 @@ public final class Usage {
   Consuming consuming = Consuming.NONE;
   int batchSize = 1;
   Duration batchWait = Duration.ZERO;
-  boolean batchesInRelay = true;
+  boolean batches = true;
+  boolean relaysHeaders;
   boolean acknowledgesSooner;
   Duration relayDelay = Duration.ZERO;
   int workers;
@@ -42,9 +43,15 @@ public final class Usage {
     return this;
   }
 
-  /** Pulsar's client sends its own retries and dead letters without batches too. */
-  public Usage withoutRelayBatches() {
-    batchesInRelay = false;
+  /** Lets a pipelined relay keep the headers of each message. */
+  public Usage relayHeaders() {
+    relaysHeaders = true;
+    return this;
+  }
+
+  /** Switches off the batches of Pulsar's producer, at top speed and in a pipelined relay. */
+  public Usage withoutBatches() {
+    batches = false;
     return this;
   }
 

@@ -30,7 +30,7 @@ record Callers(int threads, boolean isVirtual) {
     ExecutorService executor = newExecutor();
     trial.closeLater(executor::shutdownNow);
     callAll(executor, isVirtual ? 1 : threads, call);
-    return Progress.of(() -> callAll(executor, trial.messages, call));
+    return Progress.of(trial.messages, () -> callAll(executor, trial.messages, call));
   }
 
   /** Returns the number of calls, and throws if one has failed. */
@@ -53,7 +53,6 @@ record Callers(int threads, boolean isVirtual) {
     for (Future<Integer> share : executor.invokeAll(shares)) {
       total += share.get();
     }
-    Trial.requireCount("calls", calls, total);
     return total;
   }
 

@@ -1,7 +1,6 @@
 package io.floatvalve.benchmarks.ways;
 
 import io.floatvalve.benchmarks.Progress;
-import io.floatvalve.benchmarks.library.Library;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -25,13 +24,11 @@ final class ObservedByHand {
   private ObservedByHand() {}
 
   static Progress publish(Trial trial) throws Exception {
-    trial.createQueue(trial.queue, Trial.QUORUM);
     Producer<byte[]> producer =
         trial
             .closeWithoutWaiting(PulsarClient.builder().serviceUrl(trial.address.url()).build())
             .newProducer()
             .topic(trial.queue)
-            .maxPendingMessages(Library.WINDOW)
             .blockIfQueueFull(true)
             .sendTimeout(0, TimeUnit.SECONDS)
             .create();
@@ -66,7 +63,7 @@ final class ObservedByHand {
                   (id, failure) -> {
                     sample.stop(latency);
                     if (failure == null) {
-                      progress.countMessage(0);
+                      progress.countMessage();
                     } else {
                       span.setStatus(StatusCode.ERROR);
                     }

@@ -7,26 +7,19 @@ import io.floatvalve.Outages;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.RateLimit;
 import io.floatvalve.benchmarks.Progress;
-import io.floatvalve.benchmarks.broker.QueueSettings;
-import io.floatvalve.benchmarks.broker.QueueSettings.Batching;
+import io.floatvalve.benchmarks.library.Consuming;
 import io.floatvalve.benchmarks.library.Library;
+import io.floatvalve.benchmarks.library.PlainPulsar;
 import io.floatvalve.benchmarks.library.Usage;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /** The runs that consume a backlog with a handler that only counts. */
 final class Reading {
-  private static final QueueSettings SINGLE_ACTIVE =
-      new QueueSettings(
-          Map.of(
-              "x-queue-type", "quorum", "x-single-active-consumer", true, "x-delivery-limit", -1),
-          1,
-          Batching.BY_KEY);
-  private static final int KEYS = 100;
   private static final int BATCH = 100;
 
   private interface Start<T> {
@@ -36,7 +29,6 @@ final class Reading {
   private Reading() {}
 
   static Progress plain(Trial trial, Usage usage) throws Exception {
-    trial.fill();
     Library plain = trial.plain(usage);
     Progress progress = trial.progress();
     plain.consume(trial.queue, progress);
@@ -44,13 +36,11 @@ final class Reading {
   }
 
   static Progress start(Trial trial) throws Exception {
-    trial.fill();
     return measure(trial, Reading::count);
   }
 
   /** No limit is ever reached, so the run shows what checking them costs. */
   static Progress guarded(Trial trial) throws Exception {
-    trial.fill();
     return measure(
         trial,
         (builder, progress) ->
@@ -62,63 +52,62 @@ final class Reading {
                 progress));
   }
 
-  static Progress withCompleteStages(Trial trial) throws Exception {
-    trial.fill();
+  static Progress onAnotherThread(Trial trial) throws Exception {
+    Executor other = anotherThread(trial);
     return measure(
         trial,
         (builder, progress) ->
             builder.startNonBlocking(
-                delivery ->
-                    CompletableFuture.runAsync(() -> progress.countMessage(0), Runnable::run)));
+                delivery -> CompletableFuture.runAsync(() -> progress.countMessage(), other)));
   }
 
-  static Progress onAnotherThread(Trial trial) throws Exception {
-    trial.fill();
+  static Progress plainOnAnotherThread(Trial trial) throws Exception {
+    PlainPulsar plain = (PlainPulsar) trial.plain(new Usage().acknowledgeSooner());
+    Progress progress = trial.progress();
+    plain.consumeWithoutBlocking(trial.queue, progress, anotherThread(trial));
+    return progress;
+  }
+
+  private static Executor anotherThread(Trial trial) {
     ExecutorService other = Executors.newSingleThreadExecutor();
     trial.closeLater(other::shutdown);
-    return measure(
-        trial,
-        (builder, progress) ->
-            builder.startNonBlocking(
-                delivery -> CompletableFuture.runAsync(() -> progress.countMessage(0), other)));
+    return other;
   }
 
   static Progress batches(Trial trial) throws Exception {
-    trial.fill();
     return measure(
         trial,
         (builder, progress) ->
             builder.startBatch(
                 BATCH,
                 Duration.ofMillis(5),
-                batch -> batch.forEach(delivery -> progress.countMessage(0))));
+                batch -> batch.forEach(delivery -> progress.countMessage())));
   }
 
   static Progress pull(Trial trial) throws Exception {
-    trial.fill();
     return measure(
         trial,
         (builder, progress) -> {
           PullConsumer<byte[]> consumer = builder.pull();
           for (int i = 0; i < trial.messages; i++) {
             Objects.requireNonNull(consumer.poll(Trial.LIMIT), "A message is missing").ack();
-            progress.countMessage(i);
+            progress.countMessage();
           }
         });
   }
 
   static Progress orderedByKey(Trial trial) throws Exception {
-    fillWithKeys(trial);
     return measure(trial, (builder, progress) -> count(builder.orderedBy(Message::key), progress));
   }
 
-  /** Neighbours share a key, so that Pulsar's batches are as large as those of the baseline. */
-  private static void fillWithKeys(Trial trial) throws Exception {
-    trial.fill(SINGLE_ACTIVE, number -> "key-" + (number / BATCH % KEYS), trial::payload);
+  /** A queue with a single active consumer needs the concurrency to be named. */
+  static Progress inAnyOrder(Trial trial) throws Exception {
+    return measure(
+        trial,
+        (builder, progress) -> count(builder.concurrency(Consuming.UNORDERED.handlers), progress));
   }
 
   static Progress observed(Trial trial) throws Exception {
-    trial.fill();
     return measure(trial, trial.consumer(trial.connectObserved(), Codec.bytes()), Reading::count);
   }
 
@@ -126,7 +115,7 @@ final class Reading {
     builder.start(
         delivery -> {
           Objects.requireNonNull(delivery.value());
-          progress.countMessage(0);
+          progress.countMessage();
         });
   }
 

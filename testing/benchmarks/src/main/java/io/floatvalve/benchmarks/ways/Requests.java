@@ -2,7 +2,6 @@ package io.floatvalve.benchmarks.ways;
 
 import io.floatvalve.Codec;
 import io.floatvalve.benchmarks.Progress;
-import io.floatvalve.benchmarks.broker.QueueSettings;
 import io.floatvalve.benchmarks.library.Payloads;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import java.io.IOException;
@@ -13,7 +12,7 @@ import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
 
 /** The runs that send requests. Both callers get their replies from the same kind of service. */
-record Requests(QueueSettings settings, Callers callers) {
+record Requests(Callers callers) {
   Progress withFloatvalve(Trial trial) throws Exception {
     startReplying(trial);
     RabbitMessaging rabbit = (RabbitMessaging) trial.connect();
@@ -41,11 +40,9 @@ record Requests(QueueSettings settings, Callers callers) {
     return (byte[]) Objects.requireNonNull(reply, "A reply is missing");
   }
 
-  /** The service is always near the broker. */
-  private void startReplying(Trial trial) throws Exception {
-    trial.createQueue(trial.queue, settings);
+  private static void startReplying(Trial trial) {
     trial
-        .closeLater(RabbitMessaging.create(trial.broker.address().url()))
+        .closeLater(RabbitMessaging.create(trial.address.url()))
         .consumer(trial.queue)
         .startReplying(Codec.bytes(), request -> request.value());
   }

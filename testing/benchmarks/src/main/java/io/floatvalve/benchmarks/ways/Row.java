@@ -57,6 +57,14 @@ record Row(Way way, Load load) {
         .toList();
   }
 
+  Row withBytes(int bytes) {
+    return new Row(way, new Load(load.broker, load.setting, bytes));
+  }
+
+  boolean showsColdStart() {
+    return way.showsColdStart() && load.setting == Setting.SMALL;
+  }
+
   String name() {
     return way.name() + "-" + load.broker + "-" + load.setting.name().toLowerCase(Locale.ROOT);
   }

@@ -4,6 +4,7 @@ import io.floatvalve.benchmarks.Progress;
 import io.floatvalve.benchmarks.Threads;
 import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.library.Library;
+import io.floatvalve.benchmarks.library.PlainPulsar;
 import io.floatvalve.spring.FloatvalveListener;
 import io.floatvalve.spring.FloatvalveListenerContainerFactory;
 import java.io.IOException;
@@ -38,7 +39,7 @@ final class SpringListeners {
   record OnFloatvalve(Progress progress) {
     @FloatvalveListener(value = "${queue}", subscription = "${subscription}")
     void handle(Order order) {
-      progress.countMessage(0);
+      progress.countMessage();
     }
   }
 
@@ -46,7 +47,7 @@ final class SpringListeners {
   record OnRabbit(Progress progress) {
     @RabbitListener(queues = "${queue}")
     void handle(Order order) {
-      progress.countMessage(0);
+      progress.countMessage();
     }
   }
 
@@ -56,7 +57,7 @@ final class SpringListeners {
     @PulsarListener(topics = "${queue}", subscriptionName = Broker.SUBSCRIPTION)
     void handle(byte[] json) {
       Objects.requireNonNull(Order.parse(json));
-      progress.countMessage(0);
+      progress.countMessage();
     }
   }
 
@@ -76,11 +77,20 @@ final class SpringListeners {
   static Progress springs(Trial trial) throws Exception {
     return measure(
         trial,
+        context -> listenOnRabbit(trial, context, new SimpleRabbitListenerContainerFactory()));
+  }
+
+  static Progress springsTuned(Trial trial) throws Exception {
+    return measure(
+        trial,
         context -> {
           if (trial.address.isPulsar()) {
             listenOnPulsar(trial, context);
           } else {
-            listenOnRabbit(trial, context, new SimpleRabbitListenerContainerFactory());
+            var factory = new SimpleRabbitListenerContainerFactory();
+            factory.setPrefetchCount(Library.PREFETCH);
+            factory.setBatchSize(Library.PREFETCH / 4); // It acknowledges that many at once.
+            listenOnRabbit(trial, context, factory);
           }
         });
   }
@@ -107,11 +117,16 @@ final class SpringListeners {
     PulsarClient client = PulsarClient.builder().serviceUrl(trial.address.url()).build();
     PulsarContainerProperties tuned = new PulsarContainerProperties();
     tuned.setSubscriptionType(SubscriptionType.Shared);
-    tuned.setMaxNumMessages(Library.WINDOW / 4);
+    tuned.setMaxNumMessages(Library.PREFETCH / 4);
     tuned.setBatchTimeoutMillis(5);
     var factory =
         new ConcurrentPulsarListenerContainerFactory<>(
-            new DefaultPulsarConsumerFactory<byte[]>(client, List.of()), tuned);
+            new DefaultPulsarConsumerFactory<byte[]>(
+                client,
+                List.of(
+                    consumer ->
+                        consumer.maxAcknowledgmentGroupSize(PlainPulsar.ACKNOWLEDGED_ENTRIES))),
+            tuned);
     context.registerBean(PulsarClient.class, () -> client);
     context.registerBean(
         "pulsarListenerContainerFactory", PulsarListenerContainerFactory.class, () -> factory);
@@ -120,8 +135,7 @@ final class SpringListeners {
 
   private static Progress measure(
       Trial trial, Threads.TaskFor<AnnotationConfigApplicationContext> beans) throws Exception {
-    trial.fillWithJson();
-    Progress progress = new Progress(trial.messages, 0); // The warm-up covers the start.
+    Progress progress = trial.progress();
     var context = trial.closeLater(new AnnotationConfigApplicationContext());
     Map<String, Object> properties =
         Map.of(

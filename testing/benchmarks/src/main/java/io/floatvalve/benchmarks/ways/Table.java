@@ -1,73 +1,67 @@
 package io.floatvalve.benchmarks.ways;
 
-import io.floatvalve.benchmarks.Comparison.Figure;
 import io.floatvalve.benchmarks.broker.Broker;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.Locale;
-import java.util.Map;
-import java.util.StringJoiner;
-import java.util.TreeMap;
+import java.util.List;
 
-/** The results, with one line for each way and broker, and one column for each setting. */
+/** Writes the results as Markdown, with one table for each broker, and one for cold JVMs. */
 final class Table {
   private static final String HEAD =
       """
-      Each cell has Floatvalve's messages per second and those of the baseline, then the median \
-      ratio with its range. The noise is the largest difference between two runs of the baseline \
-      in one round.
-
+      | way | baseline | Floatvalve, messages a second | baseline | ratio | range | baseline against itself | CPU time, ratio |
+      | --- | --- | --- | --- | --- | --- | --- | --- |
+      """;
+  private static final String COLD_HEAD =
+      """
+      | time until a new JVM has 80 % of its rate | baseline | Floatvalve | baseline |
+      | --- | --- | --- | --- |
       """;
 
-  private record Line(Way way, Broker.Kind broker) {}
+  private Table() {}
 
-  private final Map<Line, Map<Row.Setting, String>> lines =
-      new TreeMap<>(
-          Comparator.<Line>comparingInt(line -> Ways.ALL.indexOf(line.way))
-              .thenComparing(Line::broker));
-
-  /**
-   * Adds a cell, and returns its text.
-   *
-   * @param again the second runs of the baseline, compared with its first
-   */
-  String add(Row row, Figure ours, Figure baseline, Figure again) {
-    double noise = Math.max(again.highest(), 1 / again.lowest()) - 1;
-    String cell =
-        String.format(
-            Locale.ROOT,
-            "%,.0f / %,.0f: **%.2f** (%.2f to %.2f, noise %.0f %%)",
-            ours.median(),
-            baseline.median(),
-            ours.ratio(),
-            ours.lowest(),
-            ours.highest(),
-            100 * noise);
-    lines
-        .computeIfAbsent(new Line(row.way(), row.load().broker()), line -> new HashMap<>())
-        .put(row.load().setting(), cell);
-    return cell;
+  static String of(List<Figures> results) {
+    List<Figures> sorted =
+        results.stream()
+            .sorted(
+                Comparator.<Figures>comparingInt(each -> Ways.ALL.indexOf(each.row().way()))
+                    .thenComparing(each -> each.row().load().setting()))
+            .toList();
+    StringBuilder text = new StringBuilder();
+    StringBuilder cold = new StringBuilder();
+    for (Broker.Kind broker : Broker.Kind.values()) {
+      StringBuilder lines = new StringBuilder();
+      for (Figures each : sorted) {
+        Row row = each.row();
+        if (row.load().broker() == broker) {
+          lines.append(line(title(row), row, each.cells()));
+          String coldCells = each.coldCells();
+          if (coldCells != null) {
+            cold.append(line(title(row) + " on " + broker.title, row, coldCells));
+          }
+        }
+      }
+      append(text, "### " + broker.title + "\n\n" + HEAD, lines);
+    }
+    append(text, "### A cold service\n\n" + COLD_HEAD, cold);
+    return text.toString();
   }
 
-  String markdown(long seed) {
-    StringBuilder text = new StringBuilder(HEAD);
-    text.append(
-        String.format(
-            Locale.ROOT,
-            "| way | broker | baseline | %,d bytes | %,d bytes | %,d bytes, 20 ms away |\n",
-            Row.Setting.SMALL.bytes(seed),
-            Row.Setting.LARGE.bytes(seed),
-            Row.Setting.FAR.bytes(seed)));
-    text.append("| --- | --- | --- | --- | --- | --- |\n");
-    lines.forEach(
-        (line, cells) -> {
-          StringJoiner columns = new StringJoiner(" | ", "| ", " |\n");
-          columns.add(line.way.name()).add(line.broker.title).add(line.way.baseline().title());
-          for (Row.Setting setting : Row.Setting.values()) {
-            columns.add(cells.getOrDefault(setting, ""));
-          }
-          text.append(columns);
-        });
-    return text.toString();
+  private static void append(StringBuilder text, String head, CharSequence lines) {
+    if (!lines.isEmpty()) {
+      text.append('\n').append(head).append(lines);
+    }
+  }
+
+  private static String line(String title, Row row, String cells) {
+    return "| %s | %s | %s |\n".formatted(title, row.way().baseline().title(), cells);
+  }
+
+  private static String title(Row row) {
+    return row.way().name()
+        + switch (row.load().setting()) {
+          case SMALL -> "";
+          case LARGE -> ", large";
+          case FAR -> ", far";
+        };
   }
 }

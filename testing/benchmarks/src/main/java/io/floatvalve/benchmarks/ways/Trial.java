@@ -7,8 +7,6 @@ import io.floatvalve.benchmarks.Progress;
 import io.floatvalve.benchmarks.Threads;
 import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
-import io.floatvalve.benchmarks.broker.QueueSettings;
-import io.floatvalve.benchmarks.broker.QueueSettings.Batching;
 import io.floatvalve.benchmarks.library.FloatvalveLibrary;
 import io.floatvalve.benchmarks.library.Library;
 import io.floatvalve.benchmarks.library.Usage;
@@ -22,61 +20,30 @@ import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.propagation.ContextPropagators;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Deque;
-import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The queues and clients of one run. Closing the trial closes them, the newest first. */
+/** The clients of one run, in the contestant's JVM. Closing it closes them, the newest first. */
 final class Trial implements AutoCloseable {
-  static final QueueSettings QUORUM = new QueueSettings(Map.of(), 1, Batching.IN_ORDER);
-  static final QueueSettings CLASSIC =
-      new QueueSettings(Map.of("x-queue-type", "classic"), 1, Batching.IN_ORDER);
   static final Duration LIMIT = Duration.ofMinutes(2);
 
-  private static final int MAX_UNCONFIRMED = 100_000;
-  private static final AtomicInteger RUNS = new AtomicInteger();
-
-  final String queue = "ways-" + RUNS.incrementAndGet();
-  final Broker broker;
+  final Task task;
+  final String queue;
   final int messages;
   final int bytes;
   final Address address;
-  private final byte[] letters;
-  private final Broker.@Nullable Detour detour;
   private final Deque<AutoCloseable> resources = new ConcurrentLinkedDeque<>();
+  private volatile @Nullable Progress counting;
 
-  private Trial(Broker broker, Row.Load load, int messages) throws IOException {
-    this.broker = broker;
-    this.messages = messages;
-    bytes = load.bytes();
-    letters = new byte[bytes];
-    SplittableRandom random = new SplittableRandom(bytes);
-    for (int i = 0; i < bytes; i++) {
-      letters[i] = (byte) random.nextInt('a', 'z' + 1);
-    }
-    Duration roundTrip = load.setting().roundTrip;
-    detour = roundTrip.isZero() ? null : broker.openDetour().withRoundTrip(roundTrip);
-    address = detour == null ? broker.address() : detour.address();
-    if (detour != null) {
-      resources.push(detour.close()::run);
-    }
-  }
-
-  /** Uses another thread, because a plain client waits for ever if a message is missing. */
-  static Progress run(Broker broker, Row.Load load, int messages, Way.Run run) throws Exception {
-    try (Trial trial = new Trial(broker, load, messages)) {
-      FutureTask<Progress> task = new FutureTask<>(() -> run.on(trial));
-      new Thread(task, "benchmark").start();
-      return task.get(LIMIT.plusSeconds(10).toSeconds(), TimeUnit.SECONDS);
-    }
+  Trial(Task task) {
+    this.task = task;
+    queue = task.queue();
+    messages = task.messages();
+    bytes = task.bytes();
+    address = task.address();
   }
 
   <T extends AutoCloseable> T closeLater(T resource) {
@@ -84,49 +51,17 @@ final class Trial implements AutoCloseable {
     return resource;
   }
 
-  Broker.Queue createQueue(String name, QueueSettings settings) throws Exception {
-    Broker.Queue created = closeLater(broker.createQueue(name, settings));
-    resources.addLast(() -> broker.delete(name));
-    return created;
-  }
-
-  /** Creates the queue with a backlog of numbered messages. */
-  Broker.Queue fill() throws Exception {
-    return fill(QUORUM, number -> null, this::payload);
-  }
-
-  /** Returns a number and random letters, because zeros would be too easy to compress. */
-  byte[] payload(int number) {
-    return ByteBuffer.wrap(letters.clone()).putInt(number).array();
-  }
-
-  void fillWithJson() throws Exception {
-    Order order = Order.ofSize(bytes);
-    byte[] json = Order.CODEC.encode(order).payload();
-    fill(QUORUM, number -> null, number -> json);
-  }
-
-  Broker.Queue fill(QueueSettings settings, Usage.KeyFunction keys, IntFunction<byte[]> payloads)
-      throws Exception {
-    Broker.Queue backlog = createQueue(queue, settings);
-    for (int number = 0; number < messages; number++) {
-      backlog.publish(keys.keyOf(number), payloads.apply(number));
-      if ((number + 1) % MAX_UNCONFIRMED == 0) {
-        backlog.awaitConfirms();
-      }
-    }
-    backlog.awaitConfirms();
-    return backlog;
-  }
-
-  /**
-   * Starts to count. The first quarter of the messages is a warm-up, unless they are so few that a
-   * client could transfer most of them in that time.
-   */
+  /** Starts to count, and leaves the first quarter of the messages out of the measurement. */
   Progress progress() {
-    return messages > 2 * Library.WINDOW
-        ? new Progress(messages, 0)
-        : Progress.withoutWarmUp(messages);
+    Progress progress = Progress.afterAQuarter(messages);
+    counting = progress;
+    return progress;
+  }
+
+  /** Returns how many messages {@link #progress} has counted. */
+  int done() {
+    Progress progress = counting;
+    return progress == null ? 0 : progress.done();
   }
 
   Library plain() throws Exception {
@@ -134,7 +69,7 @@ final class Trial implements AutoCloseable {
   }
 
   Library plain(Usage usage) throws Exception {
-    Library plain = Library.plain(address, usage.blockIfQueueFull(true).withoutRelayBatches());
+    Library plain = Library.plain(address, usage.blockIfQueueFull(true));
     return address.isPulsar() ? closeWithoutWaiting(plain) : closeLater(plain);
   }
 
@@ -185,18 +120,8 @@ final class Trial implements AutoCloseable {
     return messaging.consumer(queue, codec).subscription(Broker.SUBSCRIPTION);
   }
 
-  static void requireCount(String what, long expected, long actual) {
-    if (actual != expected) {
-      throw new IllegalStateException(
-          "Expected %d %s, but got %d".formatted(expected, what, actual));
-    }
-  }
-
   @Override
   public void close() throws IOException {
-    if (detour != null) {
-      detour.withRoundTrip(Duration.ZERO); // Closing takes many round trips.
-    }
     try {
       for (AutoCloseable each : resources) {
         each.close();

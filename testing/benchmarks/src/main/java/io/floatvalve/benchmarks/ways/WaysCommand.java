@@ -1,22 +1,16 @@
 package io.floatvalve.benchmarks.ways;
 
-import io.floatvalve.benchmarks.Comparison;
-import io.floatvalve.benchmarks.Comparison.Figure;
-import io.floatvalve.benchmarks.InheritedOptions;
-import io.floatvalve.benchmarks.Progress;
 import io.floatvalve.benchmarks.ResultsSection;
 import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.broker.Brokers;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
@@ -29,10 +23,7 @@ import picocli.CommandLine.Parameters;
 /** The command that times each {@link Way} beside its baseline. */
 @Command(
     name = "ways",
-    description = {
-      "Measures each way to use Floatvalve, beside a peer or a baseline.",
-      "Here, the default of --rounds is 3."
-    },
+    description = "Measures each way to use Floatvalve, beside a peer or a baseline.",
     mixinStandardHelpOptions = true,
     showDefaultValues = true)
 public final class WaysCommand implements Callable<Integer> {
@@ -49,8 +40,16 @@ public final class WaysCommand implements Callable<Integer> {
   @Option(names = "--seed", description = "Changes the sizes by up to a quarter, unless it is 0.")
   private long seed;
 
-  @Option(names = "--seconds", description = "The shortest time that a run is measured.")
-  private double seconds = 2;
+  @Option(names = "--bytes", description = "The size of the messages in all rows, unless it is 0.")
+  private int bytes;
+
+  @Option(names = "--rounds", description = "The number of measured runs of each contestant.")
+  private int rounds = 3;
+
+  @Option(
+      names = "--jvm",
+      description = "An option for the JVMs of the contestants, as for a profiler.")
+  private List<String> jvmOptions = new ArrayList<>();
 
   @Option(names = "--threads", description = "Also prints the CPU time of each thread.")
   private boolean threads;
@@ -64,12 +63,11 @@ public final class WaysCommand implements Callable<Integer> {
   @CommandLine.Spec private CommandSpec spec = CommandSpec.create();
 
   private final long start = System.nanoTime();
-  private final Table table = new Table();
+  private final List<Figures> results = new ArrayList<>();
 
   @Override
   public Integer call() throws Exception {
-    int rounds = InheritedOptions.value(spec, "--rounds", 3);
-    List<Row> rows = selectRows(rounds);
+    List<Row> rows = selectRows();
     if (list) {
       for (Row row : rows) {
         System.out.printf("%-36s %6d bytes%n", row.name(), row.load().bytes());
@@ -78,31 +76,32 @@ public final class WaysCommand implements Callable<Integer> {
     }
     for (List<Row> ofBroker : groups(rows, row -> row.load().broker())) {
       try (Brokers brokers = new Brokers(2, PULSAR_SETTINGS)) {
-        for (List<Row> group : groups(ofBroker, row -> List.of(row.way().baseline(), row.load()))) {
-          measure(brokers.get(group.get(0).load().broker()), group, rounds);
+        for (List<Row> ofJob : groups(ofBroker, row -> row.way().job())) {
+          measure(brokers.get(ofJob.get(0).load().broker()), ofJob);
         }
       }
     }
-    String results =
-        "Rounds: %d, with runs of at least %s s. Seed: %d. Java: %d.\n\n%s"
-            .formatted(rounds, seconds, seed, Runtime.version().feature(), table.markdown(seed));
-    System.out.print(results);
+    String tables = setUp() + Table.of(results);
+    System.out.print(tables);
     if (write) {
-      new ResultsSection("ways").replace(Path.of("docs/benchmarks.md"), results);
+      new ResultsSection("ways").replace(Path.of("docs/benchmarks.md"), tables);
     }
     return 0;
   }
 
-  private List<Row> selectRows(int rounds) {
+  private List<Row> selectRows() {
     CommandLine line = spec.commandLine();
-    if (rounds < 1 || !(seconds > 0)) {
-      throw new ParameterException(line, "--rounds and --seconds must be above 0");
+    if (rounds < 1 || (bytes != 0 && bytes < Integer.BYTES)) {
+      throw new ParameterException(line, "--rounds must be at least 1, and --bytes at least 4");
     }
-    if (write && !names.isEmpty()) {
-      throw new ParameterException(line, "--write needs the whole run. Leave out the rows.");
+    if (write && (!names.isEmpty() || bytes != 0)) {
+      throw new ParameterException(
+          line, "--write needs the whole run. Leave out the rows and --bytes.");
     }
     try {
-      return Row.select(Row.all(seed), names);
+      return Row.select(Row.all(seed), names).stream()
+          .map(row -> bytes == 0 ? row : row.withBytes(bytes))
+          .toList();
     } catch (IllegalArgumentException e) {
       throw new ParameterException(line, e.getMessage(), e);
     }
@@ -114,37 +113,32 @@ public final class WaysCommand implements Callable<Integer> {
         .values();
   }
 
-  private Contestant contestant(Broker broker, Row.Load load, Way.Run run) {
-    return new Contestant(messages -> Trial.run(broker, load, messages, run), seconds);
+  private void measure(Broker broker, List<Row> ofJob) throws Exception {
+    try (Contest contest = new Contest(broker, ofJob.get(0).way().job(), jvmOptions)) {
+      for (List<Row> ofLoad : groups(ofJob, Row::load)) {
+        contest.measure(ofLoad, rounds).forEach(this::add);
+      }
+    }
   }
 
-  /** The rows of a group take turns, and share the runs of their baseline. */
-  private void measure(Broker broker, List<Row> group, int rounds) throws Exception {
-    Row.Load load = group.get(0).load();
-    Way.Run baseline = group.get(0).way().baseline().run();
-    var comparison = new Comparison<>("baseline", contestant(broker, load, baseline));
-    try {
-      for (Row row : group) {
-        comparison.add(row.name(), contestant(broker, load, row.way().run()));
-      }
-      comparison.measureClients(rounds, false, Contestant::measure);
-    } catch (ExecutionException | TimeoutException e) {
-      throw new IOException(
-          "A run of " + group.stream().map(Row::name).toList() + " has failed", e);
-    }
-    // The first two entries are those of the baseline.
-    List<Figure> figures =
-        comparison.entries().stream()
-            .map(entry -> comparison.figure(entry, Progress::messagesPerSecond))
-            .toList();
+  private void add(Figures figures) {
+    results.add(figures);
     long elapsed = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
-    for (int i = 0; i < group.size(); i++) {
-      Row row = group.get(i);
-      String cell = table.add(row, figures.get(i + 2), figures.get(0), figures.get(1));
-      System.err.printf("%2d:%02d  %-36s %s%n", elapsed / 60, elapsed % 60, row.name(), cell);
-    }
+    System.err.printf(
+        "%2d:%02d  %-36s %s%n", elapsed / 60, elapsed % 60, figures.row().name(), figures.cells());
     if (threads) {
-      comparison.printThreads();
+      figures.printThreads();
     }
+  }
+
+  private String setUp() {
+    return String.format(
+        Locale.ROOT,
+        "Java: %d. Rounds: %d. Seed: %d. Messages have %,d bytes, and large ones %,d.\n",
+        Runtime.version().feature(),
+        rounds,
+        seed,
+        bytes == 0 ? Row.Setting.SMALL.bytes(seed) : bytes,
+        bytes == 0 ? Row.Setting.LARGE.bytes(seed) : bytes);
   }
 }
