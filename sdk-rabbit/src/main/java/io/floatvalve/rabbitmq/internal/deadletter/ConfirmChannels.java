@@ -13,10 +13,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Gives each {@link ConfirmedBatch} of a reader a new channel, because a quorum queue that was full
  * nacks the messages of an old channel until a fifth of the queue is free. Replacing a channel
- * takes three round trips, which pass while the reader receives its next batch. Used by one thread.
+ * takes three round trips, which pass while the batch before is published and acknowledged. Used by
+ * one thread.
  */
 final class ConfirmChannels {
   private final AmqpConnection connection;
+  private @Nullable Channel used;
   private @Nullable CompletableFuture<Channel> next;
 
   ConfirmChannels(AmqpConnection connection) {
@@ -31,16 +33,17 @@ final class ConfirmChannels {
     CompletableFuture<Channel> prepared = next;
     next = null;
     Channel channel = prepared == null ? open() : Threads.resultOf(prepared);
-    Map<Long, String> failures =
-        AmqpConnection.closeIfFailing(
-            channel, same -> ConfirmedBatch.send(connection, same, copies));
+    Channel previous = used;
+    used = channel;
     next =
         Threads.meanwhile(
             () -> {
-              AmqpConnection.abort(channel);
+              if (previous != null) {
+                AmqpConnection.abort(previous);
+              }
               return open();
             });
-    return failures;
+    return ConfirmedBatch.send(connection, channel, copies);
   }
 
   private Channel open() throws IOException {
@@ -54,11 +57,17 @@ final class ConfirmChannels {
 
   /** Does not wait. */
   void close() {
+    if (used != null) {
+      closeInBackground(used);
+      used = null;
+    }
     if (next != null) {
-      var unused =
-          next.thenAccept(
-              last -> Threads.run("floatvalve-rabbit-close", () -> AmqpConnection.abort(last)));
+      var unused = next.thenAccept(ConfirmChannels::closeInBackground);
       next = null;
     }
+  }
+
+  private static void closeInBackground(Channel channel) {
+    Threads.run("floatvalve-rabbit-close", () -> AmqpConnection.abort(channel));
   }
 }

@@ -2,12 +2,14 @@ package io.floatvalve.rabbitmq.internal.deadletter;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.GetResponse;
+import io.floatvalve.internal.flow.MoveWindow;
 import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +28,10 @@ import org.jspecify.annotations.Nullable;
  * then on the pass does not read ahead. Neither does it behind a message that has a delivery count,
  * because the next ones may be at the limit of a policy that it cannot see.
  *
+ * <p>Starting and cancelling a consumer takes three round trips. So for full batches, the consumer
+ * has a prefetch of two batches, and continues as long as the reader wants a further message for
+ * each one that it acknowledges. The next batch then arrives while the present one is published.
+ *
  * <p>A quorum queue writes each {@code basic.get} to its log, which a batch avoids. Its message
  * never precedes others in a batch, because a lost channel would requeue it last.
  */
@@ -41,6 +47,9 @@ final class QueuePass {
   private final List<Long> toRequeue = new ArrayList<>();
   private Channel channel;
   private int prefetch; // of the channel
+  private long acknowledged; // on the channel
+  private @Nullable Deliveries deliveries; // null if all that it has received was fetched
+  private long wantedInAll; // how many more messages may be polled, as far as that is known
   private boolean hasRequeued;
   private boolean lastWasCounted;
   private boolean hasPriorities;
@@ -96,7 +105,7 @@ final class QueuePass {
   }
 
   boolean hasFetchedMessages() {
-    return !ahead.isEmpty();
+    return !ahead.isEmpty() || deliveries != null;
   }
 
   boolean hasEnded() {
@@ -108,25 +117,48 @@ final class QueuePass {
     moved += count;
   }
 
-  /** Receives up to this many messages. For several, the reader must first settle all others. */
-  void fetch(long wanted) throws IOException {
+  /**
+   * Receives up to this many messages. For several, the reader must first settle all others.
+   *
+   * @param inAll how many more messages the reader wants, including these
+   */
+  void fetch(int wanted, long inAll) throws IOException {
     if (!toRequeue.isEmpty()) {
       requeue();
     }
+    wantedInAll = wanted == MoveWindow.MAX ? inAll : wanted;
+    if (deliveries == null) {
+      request(wanted);
+      fetches++;
+    }
+    Deliveries from = deliveries;
+    if (from != null) {
+      ahead.addAll(from.take(wanted));
+      if (!from.hasMore()) {
+        toRequeue.addAll(giveUpDeliveries());
+      }
+    }
+    fetchedNanos = System.nanoTime();
+  }
+
+  private void request(int wanted) throws IOException {
     long available = wanted > 1 ? leftOf(channel.messageCount(queue)) : 0;
-    int count = (int) Math.min(wanted, available);
+    int count = (int) Math.min(2L * wanted, Math.min(wantedInAll, available));
     // The broker also counts 0 if a quorum queue answers slowly, so only basic.get finds the end.
     if (count > 1) {
       setPrefetch(count);
-      Deliveries deliveries = Deliveries.receive(channel, queue, count);
-      ahead.addAll(deliveries.kept());
-      toRequeue.addAll(deliveries.dropped());
+      deliveries = Deliveries.start(channel, queue, count);
       remaining = available;
     } else {
       fetchOne();
     }
-    fetches++;
-    fetchedNanos = System.nanoTime();
+  }
+
+  /** Ends the consumer, if there is one, and returns the tags of what was not fetched from it. */
+  private List<Long> giveUpDeliveries() throws IOException {
+    Deliveries last = deliveries;
+    deliveries = null;
+    return last == null ? List.of() : last.giveUp();
   }
 
   private void setPrefetch(int count) throws IOException {
@@ -165,6 +197,7 @@ final class QueuePass {
       StoredDeadLetter letter = new StoredDeadLetter(ahead.remove());
       if (!letter.wasMovedBy(reader)) {
         remaining--;
+        wantedInAll--;
         others.received();
         lastWasCounted = countsDeliveries && letter.hasDeliveryCount();
         hasPriorities |= letter.hasRaisedPriority();
@@ -182,17 +215,41 @@ final class QueuePass {
     return null;
   }
 
+  /** Lets no further messages arrive for those that are acknowledged before the next fetch. */
+  void stopReadingAhead() {
+    wantedInAll = 0;
+  }
+
   void acknowledge(Collection<Long> tags) throws IOException {
+    if (tags.isEmpty()) {
+      return;
+    }
+    Deliveries from = deliveries;
+    if (from != null) {
+      long unrequested = Math.min(remaining, wantedInAll) - ahead.size() - from.left();
+      if (tags.size() > unrequested || !mayReadAhead() || !from.expectMore(tags.size())) {
+        from.cancel();
+      }
+    }
+    sendAcks(tags);
+    channel.txCommit();
+  }
+
+  /** Tags begin at 1, so if the highest one equals their number, no earlier message stays. */
+  private void sendAcks(Collection<Long> tags) throws IOException {
+    acknowledged += tags.size();
+    if (Collections.max(tags) == acknowledged) {
+      channel.basicAck(acknowledged, true);
+      return;
+    }
     for (long tag : tags) {
       channel.basicAck(tag, false);
-    }
-    if (!tags.isEmpty()) {
-      channel.txCommit();
     }
   }
 
   private void requeue() throws IOException {
     hasRequeued = true;
+    toRequeue.addAll(giveUpDeliveries());
     if (isQuorumFrom43()) {
       releaseUncounted();
     } else if (countsDeliveries) {
@@ -214,6 +271,7 @@ final class QueuePass {
     release();
     channel = openChannel();
     prefetch = 0;
+    acknowledged = 0;
     long deadline = System.nanoTime() + DeadLetterReader.TIMEOUT.toNanos();
     while (channel.messageCount(queue) < expected && deadline - System.nanoTime() > 0) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
@@ -222,6 +280,7 @@ final class QueuePass {
 
   /** Requeues the messages that were not acknowledged, and waits for the broker. */
   void close() throws IOException, TimeoutException {
+    toRequeue.addAll(giveUpDeliveries());
     releaseUncounted();
     channel.close();
   }
