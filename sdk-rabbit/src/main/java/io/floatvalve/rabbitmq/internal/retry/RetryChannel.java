@@ -133,6 +133,16 @@ final class RetryChannel implements AckSender.Subscription {
     return used;
   }
 
+  /** Suspends the acknowledgements until {@link #cancel} at the latest, or resumes them. */
+  synchronized void suspendAcks(boolean suspend) {
+    if (suspend && !current.isSuspended()) {
+      deliveries.suspend(current);
+    } else if (!suspend && current.isSuspended()) {
+      deliveries.resume(current);
+      acks.runAt(0);
+    }
+  }
+
   /** Gives deliveries and acknowledgements of a quorum queue the time to arrive. */
   void awaitQuiet() {
     long start = System.nanoTime();

@@ -32,7 +32,7 @@ final class RetryPublishLimit {
   private long expected; // retries that were sent and have not arrived at the consumer
   private long received;
   private int unconfirmed;
-  private long lastConfirmNanos;
+  private long lastConfirmNanos = System.nanoTime() - ARRIVAL_NANOS;
   private boolean disabled;
 
   RetryPublishLimit(Runnable onWaiting) {
@@ -83,6 +83,11 @@ final class RetryPublishLimit {
             && unconfirmed == 0
             && System.nanoTime() - lastConfirmNanos > ARRIVAL_NANOS;
     return !waiting.isEmpty();
+  }
+
+  /** Returns whether retries wait, although the broker confirms those before them. */
+  synchronized boolean needsHigherPrefetch() {
+    return !waiting.isEmpty() && System.nanoTime() - lastConfirmNanos < ARRIVAL_NANOS;
   }
 
   void sendWaiting() {
