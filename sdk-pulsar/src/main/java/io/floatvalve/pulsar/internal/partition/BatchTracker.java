@@ -201,6 +201,10 @@ public final class BatchTracker {
       }
     }
 
+    synchronized boolean isComplete() {
+      return ackedCount == size;
+    }
+
     /** Returns whether some, but not all, of its messages were acknowledged. */
     private synchronized boolean isPartlyAcked() {
       return ackedCount > 0 && ackedCount < size;
