@@ -101,7 +101,17 @@ final class ReplayWindow {
     return open.isEmpty()
         || (producer.equals(open.getLast().producer())
             && open.size() < window.size()
-            && openBytes < MAX_BYTES);
+            && openBytes < MAX_BYTES
+            && !waitsMostlyForConfirms());
+  }
+
+  /**
+   * At the limit, the larger part is awaited. If that were always the receipts, the confirmed
+   * messages would not be acknowledged meanwhile, and only one step would pass in each round trip.
+   */
+  private boolean waitsMostlyForConfirms() {
+    int receipts = backlog.missingReceipts();
+    return open.size() + receipts >= MoveWindow.MAX && open.size() > receipts;
   }
 
   /** Waits for all confirms, but not for the receipts. */
