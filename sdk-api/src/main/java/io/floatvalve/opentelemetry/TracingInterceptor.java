@@ -1,5 +1,8 @@
 package io.floatvalve.opentelemetry;
 
+import static io.opentelemetry.api.common.AttributeKey.longKey;
+import static io.opentelemetry.api.common.AttributeKey.stringKey;
+
 import io.floatvalve.Delivery;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
@@ -7,6 +10,7 @@ import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.internal.base.TracedDelivery;
 import io.opentelemetry.api.OpenTelemetry;
+import io.opentelemetry.api.common.AttributeKey;
 import io.opentelemetry.api.common.Attributes;
 import io.opentelemetry.api.common.AttributesBuilder;
 import io.opentelemetry.api.trace.Span;
@@ -56,6 +60,12 @@ public final class TracingInterceptor implements OutboxInterceptor {
           return headers != null && headers.get(name) instanceof String text ? text : null;
         }
       };
+
+  // Those of each span. A key that is given as a string is created and hashed at each call.
+  private static final AttributeKey<String> NAME = stringKey("messaging.operation.name");
+  private static final AttributeKey<String> TYPE = stringKey("messaging.operation.type");
+  private static final AttributeKey<String> DESTINATION = stringKey("messaging.destination.name");
+  private static final AttributeKey<Long> SIZE = longKey("messaging.message.body.size");
 
   private final Tracer tracer;
   private final TextMapPropagator propagator;
@@ -237,10 +247,10 @@ public final class TracingInterceptor implements OutboxInterceptor {
             .spanBuilder(name + " " + destination)
             .setSpanKind(kind)
             .setAllAttributes(ofEndpoint)
-            .setAttribute("messaging.operation.name", name)
-            .setAttribute("messaging.operation.type", type)
-            .setAttribute("messaging.destination.name", destination)
-            .setAttribute("messaging.message.body.size", (long) message.payload().length);
+            .setAttribute(NAME, name)
+            .setAttribute(TYPE, type)
+            .setAttribute(DESTINATION, destination)
+            .setAttribute(SIZE, (long) message.payload().length);
     String routingKey = endpoint == null ? null : endpoint.routingKey(message);
     if (routingKey != null && !routingKey.isEmpty()) {
       builder.setAttribute("messaging.rabbitmq.destination.routing_key", routingKey);

@@ -7,6 +7,7 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,10 +34,14 @@ final class HeaderProperties {
   private HeaderProperties() {}
 
   static void put(Map<String, String> properties, String name, Object value) {
+    put(properties::put, name, value);
+  }
+
+  static void put(BiConsumer<String, String> properties, String name, Object value) {
     String type = type(value);
-    properties.put(name, text(value));
+    properties.accept(name, text(value));
     if (!type.equals(STRING)) {
-      properties.put(TYPE + name, type);
+      properties.accept(TYPE + name, type);
     }
   }
 
@@ -47,6 +52,9 @@ final class HeaderProperties {
 
   /** Returns the headers, without properties that Floatvalve added. */
   static Map<String, Object> headers(Map<String, String> properties) {
+    if (properties.isEmpty()) {
+      return Map.of();
+    }
     Map<String, Object> headers = new LinkedHashMap<>();
     properties.forEach(
         (name, text) -> {
