@@ -215,9 +215,11 @@ final class QueuePass {
     return null;
   }
 
-  /** Lets no further messages arrive for those that are acknowledged before the next fetch. */
-  void stopReadingAhead() {
-    wantedInAll = 0;
+  /** Cancels the consumer, if there is one. What it has received can still be fetched. */
+  void stopReadingAhead() throws IOException {
+    if (deliveries != null) {
+      deliveries.cancel();
+    }
   }
 
   void acknowledge(Collection<Long> tags) throws IOException {
