@@ -61,6 +61,18 @@ class MessageTest {
   }
 
   @Test
+  void headersThatABuilderGetsLater_doNotReachItsEarlierMessages() {
+    Message.Builder builder = Message.builder(new byte[0]).header("a", 1);
+    Message first = builder.build();
+    Message second = builder.header("b", 2).build();
+    Message copy = second.toBuilder().header("c", 3).build();
+
+    assertThat(first.headers()).containsOnlyKeys("a");
+    assertThat(second.headers()).containsOnlyKeys("a", "b");
+    assertThat(copy.headers().keySet()).containsExactly("a", "b", "c");
+  }
+
+  @Test
   void toBuilder_copiesAllProperties() {
     Message message =
         Message.builder(new byte[] {1})

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -94,7 +95,7 @@ final class ManyDeadLettersTest {
   void quickCall_readsAhead(String type) throws Exception {
     String dead = filled(type, 0);
 
-    assertThat(mostUnseenInHand(dead, COUNT)).isBetween(26L, 999L);
+    assertThat(mostUnseenInHand(dead, COUNT)).isBetween(26L, 1_999L);
     assertThat(take(dead)).isEmpty();
   }
 
@@ -202,6 +203,75 @@ final class ManyDeadLettersTest {
     IntPredicate replayed = n -> n <= 500 && n % step == 0;
     assertThat(take(origin)).isEqualTo(numbers(replayed));
     assertThat(take(dead)).isEqualTo(numbers(replayed.negate()));
+  }
+
+  /** From a distant broker, batches are full from the 342nd message on. */
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum"})
+  void fullBatches_shareOneConsumer_whichTakesNothingBeyondTheLimit(String type) throws Exception {
+    String dead = filled(type, 0);
+    f.publish(dead, COUNT, 2 * COUNT);
+    List<Long> unseen = new ArrayList<>();
+
+    long replayed =
+        fromAfar(
+            dead,
+            letters ->
+                letters
+                    .limit(4_700)
+                    .filter(
+                        each -> {
+                          if (number(each) == 2_500) {
+                            eventually().until(() -> ready(dead) < 2 * COUNT - 3_500);
+                            unseen.add(2 * COUNT - number(each) - 1 - ready(dead));
+                          }
+                          return true;
+                        })
+                    .replay());
+
+    assertThat(replayed).isEqualTo(4_700);
+    assertThat(unseen).singleElement().matches(count -> count < 2_000);
+    assertThat(take(origin)).isEqualTo(IntStream.range(0, 4_700).boxed().toList());
+    assertThat(f.receiveAll(dead))
+        .hasSize(2 * COUNT - 4_700)
+        .noneMatch(each -> each.getEnvelope().isRedeliver())
+        .noneMatch(each -> String.valueOf(each.getProps().getHeaders()).contains("floatvalve"));
+  }
+
+  @Test
+  void messagesThatStayAfterFullBatches_loseNoDelivery_althoughOthersHaveVanished()
+      throws Exception {
+    String dead = filled("quorum", 0);
+    f.publish(dead, COUNT, 2 * COUNT);
+    List<Integer> seen = new ArrayList<>();
+
+    fromAfar(
+        dead,
+        letters ->
+            letters
+                .filter(
+                    each -> {
+                      if (number(each) == 1_500) {
+                        eventually().until(() -> ready(dead) < COUNT);
+                        f.messaging.withChannel(channel -> channel.queuePurge(dead));
+                      }
+                      return seen.add(number(each))
+                          && (number(each) < 1_500 || number(each) % 2 == 0);
+                    })
+                .replay());
+
+    assertThat(take(dead))
+        .hasSizeGreaterThan(500)
+        .isEqualTo(seen.stream().filter(n -> n > 1_500 && n % 2 == 1).toList());
+  }
+
+  /** The distance makes the reader choose the largest batches, even on a slow machine. */
+  private long fromAfar(String dead, ToLongFunction<DeadLetters> call) throws Exception {
+    try (FaultProxy proxy = f.node.openProxy();
+        RabbitMessaging far = ConsumerFixture.through(f.node, proxy).build()) {
+      proxy.delay(FaultProxy.Direction.FROM_BROKER, Duration.ofMillis(100));
+      return call.applyAsLong(letters(far, dead));
+    }
   }
 
   @Test

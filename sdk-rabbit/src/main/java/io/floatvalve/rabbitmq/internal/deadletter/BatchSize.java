@@ -15,9 +15,15 @@ final class BatchSize {
   private static final int GROWTH = 4;
 
   private int size = 1;
+  private long fitting;
 
   int get() {
     return size;
+  }
+
+  /** Returns whether the batches are full, and two of them together stay within the bytes. */
+  boolean allowsTwoAtOnce() {
+    return size == MoveWindow.MAX && fitting >= 2 * size;
   }
 
   /** Takes the messages and bytes of a finished batch, and the time that each side has needed. */
@@ -25,7 +31,7 @@ final class BatchSize {
     if (count > 0) {
       long balanced = 2 * brokerNanos * count / Math.max(1, applicationNanos);
       long wanted = Math.min(balanced, (long) GROWTH * size);
-      long fitting = (long) MAX_BYTES * count / Math.max(1, bytes);
+      fitting = (long) MAX_BYTES * count / Math.max(1, bytes);
       size = (int) Math.max(1, Math.min(MoveWindow.MAX, Math.min(wanted, fitting)));
     }
   }

@@ -2,7 +2,6 @@ package io.floatvalve.rabbitmq.internal.deadletter;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.GetResponse;
-import io.floatvalve.internal.flow.MoveWindow;
 import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import java.io.IOException;
@@ -120,13 +119,13 @@ final class QueuePass {
   /**
    * Receives up to this many messages. For several, the reader must first settle all others.
    *
-   * @param inAll how many more messages the reader wants, including these
+   * @param inAll how many may be requested, including these and those of later fetches
    */
   void fetch(int wanted, long inAll) throws IOException {
     if (!toRequeue.isEmpty()) {
       requeue();
     }
-    wantedInAll = wanted == MoveWindow.MAX ? inAll : wanted;
+    wantedInAll = inAll;
     if (deliveries == null) {
       request(wanted);
       fetches++;
@@ -134,6 +133,9 @@ final class QueuePass {
     Deliveries from = deliveries;
     if (from != null) {
       ahead.addAll(from.take(wanted));
+      if (from.hasEmptiedQueue()) {
+        remaining = Math.min(remaining, ahead.size() + from.left());
+      }
       if (!from.hasMore()) {
         toRequeue.addAll(giveUpDeliveries());
       }

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Uses fixed times, because those of a real broker depend on its disk. */
 final class BatchSizeTest {
@@ -57,5 +59,17 @@ final class BatchSizeTest {
     after(6, 200, 0);
 
     assertThat(after(1, 200, 1_000)).containsExactly(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4000, true", "5000, false"})
+  void twoFullBatches_areAllowedAtOnce_onlyWithinTheBytesOfOne(long bytes, boolean allowed) {
+    BatchSize full = new BatchSize();
+    while (full.get() < 1_000) {
+      assertThat(full.allowsTwoAtOnce()).isFalse();
+      full.record(full.get(), full.get() * bytes, 1_000_000, 1);
+    }
+
+    assertThat(full.allowsTwoAtOnce()).isEqualTo(allowed);
   }
 }
