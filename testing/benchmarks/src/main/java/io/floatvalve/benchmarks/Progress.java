@@ -20,7 +20,8 @@ public final class Progress {
   private final int leftOut;
   private final AtomicInteger done = new AtomicInteger();
   private final CountDownLatch complete = new CountDownLatch(1);
-  private volatile Moment begin = Moment.now();
+  private final Moment start = Moment.now();
+  private volatile Moment begin = start;
   private volatile Moment end = begin;
 
   private Progress(int total, int leftOut) {
@@ -80,6 +81,11 @@ public final class Progress {
   /** Returns how long the measured part has lasted. */
   public double seconds() {
     return (end.nanos() - begin.nanos()) / 1e9;
+  }
+
+  /** Returns the messages per second of the whole run, including what is otherwise left out. */
+  public double rateWithTheStart() {
+    return total * 1e9 / (end.nanos() - start.nanos());
   }
 
   /** Returns the number of messages in the measured part. */

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** The contestants that have the same job on one broker. They take turns, each in its own JVM. */
 final class Contest implements AutoCloseable {
   /** The first run of a JVM is longer if it has to show when the rate is reached. */
-  private static final int COLD_FACTOR = 5;
+  private static final int COLD_FACTOR = 4;
 
   private static final AtomicInteger RUNS = new AtomicInteger();
 
@@ -24,10 +24,12 @@ final class Contest implements AutoCloseable {
 
   private final Broker broker;
   private final Job job;
+  private final double scale;
   private final List<String> jvmOptions;
   private final Map<Contestant, ContestantJvm> jvms = new HashMap<>();
 
-  Contest(Broker broker, Job job, List<String> jvmOptions) {
+  Contest(Broker broker, Job job, double scale, List<String> jvmOptions) {
+    this.scale = scale;
     this.broker = broker;
     this.job = job;
     this.jvmOptions = jvmOptions;
@@ -95,7 +97,7 @@ final class Contest implements AutoCloseable {
         new Task(
             detour == null ? broker.address() : detour.address(),
             "ways-" + RUNS.incrementAndGet(),
-            factor * job.messages(load),
+            Math.max(1, (int) (factor * scale * job.messages(load))),
             load.bytes());
     try (Queues queues = new Queues(broker, task)) {
       queues.prepare(job);

@@ -53,6 +53,7 @@ final class ContestantMain {
       return new Result(
           progress.measured(),
           progress.seconds(),
+          progress.rateWithTheStart(),
           compilingNanos / (System.nanoTime() - start),
           progress.cpuNanosByThread(),
           counts);

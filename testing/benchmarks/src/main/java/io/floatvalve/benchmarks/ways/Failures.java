@@ -9,10 +9,7 @@ import io.floatvalve.benchmarks.library.Library;
 import io.floatvalve.benchmarks.library.Usage;
 import java.time.Duration;
 
-/**
- * The runs that republish each message of a backlog. They are measured from the creation of the
- * consumer.
- */
+/** The runs that republish each message of a backlog. */
 final class Failures {
   private static final Duration DELAY = Duration.ofMillis(10);
 
@@ -24,7 +21,7 @@ final class Failures {
   /** Each message fails once, and counts when its second attempt arrives. */
   static Progress retry(Trial trial) throws Exception {
     ConsumerBuilder<byte[]> builder = trial.consumer(trial.connect(), Codec.bytes());
-    Progress progress = Progress.fromNow(trial.messages);
+    Progress progress = trial.progress();
     builder
         .retryDelays(DELAY)
         .start(
@@ -41,28 +38,30 @@ final class Failures {
 
   static Progress deadLetter(Trial trial) throws Exception {
     Messaging messaging = trial.connect();
-    return Progress.of(trial.messages, () -> deadLetterAll(trial.task, messaging));
+    Progress progress = trial.progress();
+    deadLetterAll(trial.task, messaging, progress);
+    return progress;
   }
 
-  /** Returns the number of dead letters, when the broker has confirmed all of them. */
-  static int deadLetterAll(Task task, Messaging messaging) throws InterruptedException {
-    Progress handled = Progress.fromNow(task.messages());
+  /** Counts the dead letters that the broker confirms, and returns after the last one. */
+  static void deadLetterAll(Task task, Messaging messaging, Progress confirmed)
+      throws InterruptedException {
     messaging
         .consumer(task.queue())
         .subscription(Broker.SUBSCRIPTION)
         .deadLetter(task.target())
-        .start(
-            delivery -> {
-              delivery.deadLetter("unknown customer");
-              handled.countMessage();
-            });
-    handled.awaitAllMessages();
+        .start(delivery -> delivery.deadLetter("unknown customer"));
     long start = System.nanoTime();
-    while (deadLettered(messaging) < task.messages()
-        && System.nanoTime() - start < Trial.LIMIT.toNanos()) {
-      Thread.sleep(10); // Reading the metrics is too expensive to do it more often.
+    while (confirmed.done() < task.messages()) {
+      if (System.nanoTime() - start > Trial.LIMIT.toNanos()) {
+        throw new IllegalStateException(
+            "Only " + confirmed.done() + " dead letters were confirmed");
+      }
+      Thread.sleep(20); // Reading the metrics is too expensive to do it more often.
+      for (int count = deadLettered(messaging); confirmed.done() < count; ) {
+        confirmed.countMessage();
+      }
     }
-    return deadLettered(messaging);
   }
 
   private static int deadLettered(Messaging messaging) {
@@ -85,8 +84,8 @@ final class Failures {
   /** Like a retry, this delivers each message twice, and publishes it once. */
   static Progress relayAndRead(Trial trial) throws Exception {
     Library plain = trial.plain(likeOurs().relayDelay(DELAY_ON_PULSAR));
-    Progress progress = Progress.fromNow(trial.messages);
-    relayAll(trial, plain, trial.queue, trial.task.target());
+    Progress progress = trial.progress();
+    plain.relayPipelined(trial.queue, trial.task.target(), Progress.fromNow(trial.messages));
     plain.consume(trial.task.target(), progress);
     return progress;
   }
@@ -105,7 +104,7 @@ final class Failures {
 
   private static Progress relayAll(Trial trial, Library plain, String from, String to)
       throws Exception {
-    Progress confirmed = Progress.fromNow(trial.messages);
+    Progress confirmed = trial.progress();
     plain.relayPipelined(from, to, confirmed);
     confirmed.awaitAllMessages();
     return confirmed;

@@ -25,13 +25,13 @@ record Figures(
   /** A cold JVM has reached its rate when it has this share of the warm one. */
   private static final double REACHED = 0.8;
 
-  /** Returns both rates, the ratio with its range, the noise and the ratio of the CPU times. */
+  /** Returns the figures in the order of the table's columns. */
   String cells() {
     double[] ratios = ratios(ours, Result::rate);
     double[] noise = ratios(again, Result::rate);
     return String.format(
         Locale.ROOT,
-        "%,.0f | %,.0f | **%.2f** | %.2f to %.2f | %.2f to %.2f | %.1f",
+        "%,.0f | %,.0f | **%.2f** | %.2f to %.2f | %.2f to %.2f | %.2f | %.1f",
         medianRate(ours),
         medianRate(baseline),
         median(ratios),
@@ -39,6 +39,7 @@ record Figures(
         ratios[ratios.length - 1],
         noise[0],
         noise[noise.length - 1],
+        median(ratios(ours, Result::rateWithTheStart)),
         median(ratios(ours, Result::cpuMicrosPerMessage)));
   }
 

@@ -25,7 +25,18 @@ final class Operations {
   static Progress replay(Trial trial) throws Exception {
     DeadLetters all = trial.connect().deadLetters(trial.task.target());
     DeadLetters letters = trial.address.isPulsar() ? all.subscription(Broker.SUBSCRIPTION) : all;
-    return Progress.of(trial.messages, () -> (int) letters.replay());
+    Progress progress = trial.progress();
+    letters
+        .listener(
+            new DeadLetters.Listener() {
+              @Override
+              public void replayed(String destination) {
+                progress.countMessage();
+              }
+            })
+        .replay();
+    progress.awaitAllMessages();
+    return progress;
   }
 
   static Progress list(Trial trial) throws Exception {

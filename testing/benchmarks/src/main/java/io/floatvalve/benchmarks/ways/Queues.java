@@ -1,6 +1,7 @@
 package io.floatvalve.benchmarks.ways;
 
 import io.floatvalve.Messaging;
+import io.floatvalve.benchmarks.Progress;
 import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.broker.QueueSettings;
 import io.floatvalve.benchmarks.broker.QueueSettings.Batching;
@@ -68,7 +69,7 @@ final class Queues implements AutoCloseable {
       case REPLAY, READ_DEAD_LETTERS -> {
         fillAndCreateTarget();
         try (Messaging nearby = broker.address().connect()) {
-          Failures.deadLetterAll(task, nearby);
+          Failures.deadLetterAll(task, nearby, Progress.fromNow(task.messages()));
         }
       }
     }

@@ -7,12 +7,14 @@ import java.util.Map;
  * What a contestant reports about one run.
  *
  * @param messages those of the measured part, which has lasted {@code seconds}
+ * @param rateWithTheStart the messages per second of the whole run
  * @param compilingShare the time of the JVM's compilers, as a share of the time of the whole run
  * @param counts how many messages were finished after each {@link #STEP_MILLIS} of the whole run
  */
 record Result(
     int messages,
     double seconds,
+    double rateWithTheStart,
     double compilingShare,
     Map<String, Long> cpuNanosByThread,
     List<Integer> counts) {

@@ -8,8 +8,8 @@ import java.util.List;
 final class Table {
   private static final String HEAD =
       """
-      | way | baseline | Floatvalve, messages a second | baseline | ratio | range | baseline against itself | CPU time, ratio |
-      | --- | --- | --- | --- | --- | --- | --- | --- |
+      | way | baseline | Floatvalve, messages a second | baseline | ratio | range | baseline against itself | ratio with the start | ratio of CPU time |
+      | --- | --- | --- | --- | --- | --- | --- | --- | --- |
       """;
   private static final String COLD_HEAD =
       """

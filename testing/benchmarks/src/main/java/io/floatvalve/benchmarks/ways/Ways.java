@@ -14,6 +14,7 @@ import io.floatvalve.benchmarks.library.FloatvalveLibrary;
 import io.floatvalve.benchmarks.library.Usage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -28,6 +29,22 @@ final class Ways {
       Stream.of(blocking(), publishing(), consuming(), spring(), relays(), failures(), requests())
           .flatMap(List::stream)
           .toList();
+
+  /** These help no reader to choose, so the manual's table leaves them out. */
+  static final Set<String> ON_REQUEST =
+      Set.of(
+          "publish-64",
+          "publish-virtual",
+          "publish-all",
+          "publish-json",
+          "batch",
+          "pull",
+          "guarded",
+          "consume-observed",
+          "ordered-by",
+          "list-command",
+          "delete-command",
+          "request-64");
 
   static final List<Contestant> CONTESTANTS =
       ALL.stream().flatMap(way -> Stream.of(way.ours(), way.baseline())).distinct().toList();
@@ -160,14 +177,14 @@ final class Ways {
                 "retry",
                 Job.RETRY,
                 ours(Failures::retry),
-                new Contestant("plain relay, then reading", Failures::relayAndRead))
+                new Contestant("plain relay and consumer", Failures::relayAndRead))
             .in(SMALL, FAR),
         new Way(
                 "dead-letter",
                 Job.DEAD_LETTER,
                 ours(Failures::deadLetter).leaving(ALL_IN_THE_TARGET),
                 new Contestant("plain relay", Failures::relay, ALL_IN_THE_TARGET))
-            .in(SMALL, LARGE, FAR),
+            .in(SMALL, FAR),
         new Way(
                 "replay",
                 Job.REPLAY,

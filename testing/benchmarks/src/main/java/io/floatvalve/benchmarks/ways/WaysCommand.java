@@ -37,6 +37,12 @@ public final class WaysCommand implements Callable<Integer> {
   @Parameters(paramLabel = "ROW", description = "Runs only the rows whose names contain this text.")
   private List<String> names = new ArrayList<>();
 
+  @Option(names = "--all", description = "Also runs the rows that the manual leaves out.")
+  private boolean all;
+
+  @Option(names = "--scale", description = "Multiplies the number of messages in each run.")
+  private double scale = 1;
+
   @Option(names = "--seed", description = "Changes the sizes by up to a quarter, unless it is 0.")
   private long seed;
 
@@ -86,20 +92,25 @@ public final class WaysCommand implements Callable<Integer> {
     if (write) {
       new ResultsSection("ways").replace(Path.of("docs/benchmarks.md"), tables);
     }
-    return 0;
+    List<Row> failed = new ArrayList<>(rows);
+    results.forEach(each -> failed.remove(each.row()));
+    failed.forEach(row -> System.err.println(row.name() + " has failed. Its error is above."));
+    return failed.isEmpty() ? 0 : 1;
   }
 
   private List<Row> selectRows() {
     CommandLine line = spec.commandLine();
-    if (rounds < 1 || (bytes != 0 && bytes < Integer.BYTES)) {
-      throw new ParameterException(line, "--rounds must be at least 1, and --bytes at least 4");
-    }
-    if (write && (!names.isEmpty() || bytes != 0)) {
+    if (rounds < 1 || !(scale > 0) || (bytes != 0 && bytes < Integer.BYTES)) {
       throw new ParameterException(
-          line, "--write needs the whole run. Leave out the rows and --bytes.");
+          line, "--rounds must be at least 1, --scale above 0, and --bytes at least 4");
+    }
+    if (write && (!names.isEmpty() || all || bytes != 0)) {
+      throw new ParameterException(
+          line, "--write needs the manual's rows. Leave out the rows, --all and --bytes.");
     }
     try {
       return Row.select(Row.all(seed), names).stream()
+          .filter(row -> all || !names.isEmpty() || !Ways.ON_REQUEST.contains(row.way().name()))
           .map(row -> bytes == 0 ? row : row.withBytes(bytes))
           .toList();
     } catch (IllegalArgumentException e) {
@@ -113,11 +124,14 @@ public final class WaysCommand implements Callable<Integer> {
         .values();
   }
 
-  private void measure(Broker broker, List<Row> ofJob) throws Exception {
-    try (Contest contest = new Contest(broker, ofJob.get(0).way().job(), jvmOptions)) {
+  /** A failure ends only its own contest, so that a long run keeps its other results. */
+  private void measure(Broker broker, List<Row> ofJob) {
+    try (Contest contest = new Contest(broker, ofJob.get(0).way().job(), scale, jvmOptions)) {
       for (List<Row> ofLoad : groups(ofJob, Row::load)) {
         contest.measure(ofLoad, rounds).forEach(this::add);
       }
+    } catch (Exception e) {
+      e.printStackTrace(System.err);
     }
   }
 

@@ -32,6 +32,12 @@ class RowTest {
   }
 
   @Test
+  void eachWayThatTheManualLeavesOut_exists() {
+    assertThat(Ways.ALL.stream().map(Way::name))
+        .containsAll(Ways.ON_REQUEST.stream().filter(name -> !name.endsWith("virtual")).toList());
+  }
+
+  @Test
   void aTextThatMatchesNoRow_throws() {
     assertThatThrownBy(() -> Row.select(USUAL, List.of("pull", "request-pulsar")))
         .hasMessageContaining("'request-pulsar'");
