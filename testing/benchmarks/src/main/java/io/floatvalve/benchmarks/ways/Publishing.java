@@ -10,7 +10,6 @@ import io.floatvalve.benchmarks.library.Usage;
 import io.floatvalve.pulsar.PulsarMessaging;
 import java.io.IOException;
 import java.util.Collections;
-import java.util.List;
 import java.util.function.Consumer;
 import org.apache.pulsar.client.api.BatcherBuilder;
 import org.apache.pulsar.client.api.ProducerBuilder;
@@ -38,16 +37,17 @@ final class Publishing {
     return progress;
   }
 
-  static Progress lists(Trial trial) {
+  static Progress lists(Trial trial) throws Exception {
     Publisher<byte[]> publisher = trial.connect().publisher(trial.queue).open();
     byte[] payload = new byte[trial.bytes];
-    Progress progress = trial.progress();
-    for (int left = trial.messages; left > 0; left -= LIST) {
-      List<byte[]> list = Collections.nCopies(Math.min(left, LIST), payload);
-      publisher.publishAll(list);
-      list.forEach(confirmed -> progress.countMessage());
+    return Progress.of(trial.messages, () -> publishInLists(publisher, payload, trial.messages));
+  }
+
+  private static int publishInLists(Publisher<byte[]> publisher, byte[] payload, int messages) {
+    for (int left = messages; left > 0; left -= LIST) {
+      publisher.publishAll(Collections.nCopies(Math.min(left, LIST), payload));
     }
-    return progress;
+    return messages;
   }
 
   static Progress plainKeys(Trial trial, Usage usage) throws Exception {
