@@ -21,11 +21,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -321,6 +323,44 @@ final class ManyDeadLettersTest {
 
     assertThat(take(origin)).isEqualTo(numbers(n -> n < 600));
     assertThat(take(dead)).isEmpty();
+  }
+
+  /** A batch of the larger messages fits into an eighth of the heap, but two do not. */
+  @Test
+  @Tag("long")
+  void messagesThatGrowAfterFullBatches_areNotRequeued() throws Exception {
+    String dead = filled("quorum", 0);
+    f.publish(dead, COUNT, 2 * COUNT);
+    for (int i = 2 * COUNT; i < 3 * COUNT; i++) {
+      f.publish(dead, MessageProperties.PERSISTENT_BASIC, (i + " ".repeat(6_500)).getBytes(UTF_8));
+    }
+
+    assertThat(replayInAProcess(dead, -1)).isZero();
+
+    assertThat(take(origin)).hasSize(3 * COUNT).isSorted();
+  }
+
+  /** Each of the two pauses is shorter than the time after which messages are released. */
+  @Test
+  @Tag("long")
+  void actionThatTurnsSlowBetweenTwoBatches_releasesBoth() throws Exception {
+    String dead = filled("classic", 0);
+    f.publish(dead, COUNT, 2 * COUNT);
+
+    Consumer<DeadLetter> slowForAWhile =
+        each -> {
+          if (number(each) == 1_340 || number(each) == 1_341) {
+            new CompletableFuture<>().completeOnTimeout(each, 16, TimeUnit.SECONDS).join();
+          } else if (number(each) == 1_342) {
+            eventually().until(() -> ready(dead) >= 2 * COUNT - 1_344);
+            throw new IllegalStateException("enough");
+          }
+        };
+
+    assertThatThrownBy(() -> fromAfar(dead, letters -> letters.delete(slowForAWhile)))
+        .hasMessage("enough");
+
+    assertThat(take(dead)).isEqualTo(IntStream.range(1_342, 2 * COUNT).boxed().toList());
   }
 
   private Map<String, Object> withoutDeliveryLimit(String type) {

@@ -23,7 +23,7 @@ final class BatchSize {
 
   /** Returns whether the batches are full, and two of them together stay within the bytes. */
   boolean allowsTwoAtOnce() {
-    return size == MoveWindow.MAX && fitting >= 2 * size;
+    return size == MoveWindow.MAX && fitting >= 2L * size;
   }
 
   /** Takes the messages and bytes of a finished batch, and the time that each side has needed. */

@@ -131,8 +131,10 @@ final class QueuePass {
       fetches++;
     }
     Deliveries from = deliveries;
+    fetchedNanos = System.nanoTime();
     if (from != null) {
       ahead.addAll(from.take(wanted));
+      fetchedNanos = from.arrivedNanos();
       if (from.hasEmptiedQueue()) {
         remaining = Math.min(remaining, ahead.size() + from.left());
       }
@@ -140,7 +142,6 @@ final class QueuePass {
         toRequeue.addAll(giveUpDeliveries());
       }
     }
-    fetchedNanos = System.nanoTime();
   }
 
   private void request(int wanted) throws IOException {

@@ -67,7 +67,7 @@ final class Publishing {
     Publisher<byte[]> publisher =
         ((PulsarMessaging) trial.connect())
             .publisher(trial.queue)
-            .configureProducer(configure::accept)
+            .configureProducer(configure)
             .open();
     byte[] payload = new byte[trial.bytes];
     Progress progress = trial.progress();
