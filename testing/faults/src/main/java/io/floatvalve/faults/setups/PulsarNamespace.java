@@ -113,7 +113,7 @@ final class PulsarNamespace {
     if (topics(true).isEmpty()) {
       broker.createTopic(deadLetters, 0);
     }
-    grant(deadLetters, PRODUCE);
+    grant(deadLetters, PRODUCE_AND_CONSUME);
     setCompatibility("ALWAYS_COMPATIBLE");
     allowSchemaUpdates(true);
   }
