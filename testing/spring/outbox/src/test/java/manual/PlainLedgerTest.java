@@ -83,13 +83,23 @@ final class PlainLedgerTest {
   @Test
   void page_showsTheTestedCode() throws IOException {
     String page = Files.readString(Path.of("../../../../docs/outbox.md"));
+
+    assertThat(testedBlocksOf(page)).isEqualTo(page.split("```java", -1).length - 1).isPositive();
+  }
+
+  @Test
+  void readme_showsTheTestedCode() throws IOException {
+    assertThat(testedBlocksOf(Files.readString(Path.of("../../../../README.md")))).isEqualTo(2);
+  }
+
+  /** Fails unless each block that names a file is a part of it. */
+  private static int testedBlocksOf(String page) throws IOException {
     var blocks =
         Pattern.compile("(?s)<!-- (\\S+) -->\n```java\n(.*?)```").matcher(page).results().toList();
-
-    assertThat(blocks).hasSize(page.split("```java", -1).length - 1).isNotEmpty();
     for (var block : blocks) {
       assertThat(Files.readString(Path.of("../src/test/java", block.group(1))))
           .containsIgnoringWhitespaces(block.group(2));
     }
+    return blocks.size();
   }
 }
