@@ -1,12 +1,26 @@
 package io.floatvalve.benchmarks.fleet;
 
-import io.floatvalve.benchmarks.BarChart;
 import io.floatvalve.benchmarks.broker.Broker;
 import java.util.List;
 import java.util.Locale;
 
 /** Draws the deciding figures of some cases as SVG, with a column of bars for each broker. */
 final class FleetChart {
+
+  private static final String STYLE =
+      """
+      <style>
+        text { font: 13px system-ui, sans-serif; fill: #24292f }
+        rect { fill: #9aa4af }
+        .floatvalve { fill: #1f77b4 }
+        @media (prefers-color-scheme: dark) {
+          text { fill: #e6edf3 }
+          rect { fill: #6b7682 }
+          .floatvalve { fill: #58a6ff }
+        }
+      </style>
+      """;
+
   private static final int NAME_WIDTH = 230;
   private static final int COLUMN_WIDTH = 255;
   private static final int BAR_WIDTH = 175;
@@ -52,7 +66,7 @@ final class FleetChart {
         NAME_WIDTH + Broker.Kind.values().length * COLUMN_WIDTH,
         ROW_HEIGHT * (top - 1),
         "Floatvalve compared with fixed prefetch values and other libraries",
-        BarChart.STYLE,
+        STYLE,
         shapes);
   }
 
