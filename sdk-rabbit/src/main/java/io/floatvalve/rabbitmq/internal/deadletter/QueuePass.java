@@ -47,6 +47,7 @@ final class QueuePass {
   private Channel channel;
   private int prefetch; // of the channel
   private long acknowledged; // on the channel
+  private long highestAcknowledged; // the delivery tag
   private @Nullable Deliveries deliveries; // null if all that it has received was fetched
   private long wantedInAll; // how many more messages may be polled, as far as that is known
   private boolean hasRequeued;
@@ -240,11 +241,16 @@ final class QueuePass {
     channel.txCommit();
   }
 
-  /** Tags begin at 1, so if the highest one equals their number, no earlier message stays. */
+  /**
+   * Tags begin at 1, so if the highest one of all calls equals their number, no earlier message
+   * stays. A later call can have lower tags, because a batch is replayed before its rest is moved.
+   */
   private void sendAcks(Collection<Long> tags) throws IOException {
+    long last = Collections.max(tags);
     acknowledged += tags.size();
-    if (Collections.max(tags) == acknowledged) {
-      channel.basicAck(acknowledged, true);
+    highestAcknowledged = Math.max(highestAcknowledged, last);
+    if (highestAcknowledged == acknowledged) {
+      channel.basicAck(last, true);
       return;
     }
     for (long tag : tags) {
@@ -277,6 +283,7 @@ final class QueuePass {
     channel = openChannel();
     prefetch = 0;
     acknowledged = 0;
+    highestAcknowledged = 0;
     long deadline = System.nanoTime() + DeadLetterReader.TIMEOUT.toNanos();
     while (channel.messageCount(queue) < expected && deadline - System.nanoTime() > 0) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
