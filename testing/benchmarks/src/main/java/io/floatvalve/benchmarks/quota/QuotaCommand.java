@@ -1,6 +1,5 @@
 package io.floatvalve.benchmarks.quota;
 
-import io.floatvalve.benchmarks.ResultsSection;
 import io.floatvalve.benchmarks.quota.LoopProcesses.Plan;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.rabbitmq.RabbitQueue;
@@ -10,7 +9,6 @@ import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -27,6 +25,14 @@ import picocli.CommandLine.Option;
 @Command(
     name = "quota",
     description = "Measures publishing loops under a quota that they do not know.",
+    footer = {
+      "%nEach process calls publishAsync in a loop, with the defaults and without a rate limit."
+          + " Messages have 100 bytes, or 50 KB under the limit in bytes. A plain reader counts the"
+          + " duplicates afterwards. Pulsar's client has maxPendingMessages(1000) and"
+          + " blockIfQueueFull(true).",
+      "%n'Finding after' is the time until all processes report publishing-throttled. A share can"
+          + " exceed 1, because the broker lets bursts pass."
+    },
     mixinStandardHelpOptions = true)
 public final class QuotaCommand implements Callable<Integer> {
   static final String FLOATVALVE = "Floatvalve";
@@ -54,9 +60,6 @@ public final class QuotaCommand implements Callable<Integer> {
   @Option(names = "--only-quotas", description = "Leaves out the brokers without a quota.")
   private boolean onlyQuotas;
 
-  @Option(names = "--write", description = "Writes the results into docs.")
-  private boolean write;
-
   private boolean failed;
 
   @Override
@@ -70,9 +73,6 @@ public final class QuotaCommand implements Callable<Integer> {
       }
     }
     System.out.print(tables);
-    if (write && !failed) {
-      new ResultsSection("quota").replace(Path.of("docs/benchmarks.md"), tables.toString());
-    }
     return failed ? 1 : 0;
   }
 

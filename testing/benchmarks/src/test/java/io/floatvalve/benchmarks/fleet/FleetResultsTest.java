@@ -92,7 +92,7 @@ final class FleetResultsTest {
         .containsOnlyOnce("\n| default |")
         .containsPattern("run fleet -->\n\nVersion: .+\\. Processor: .+, \\d+ cores\\.\n")
         .contains(
-            "| default | 2.0 × (`slow-instance`) | 2.0 × (`slow-instance`) |", "## Under a quota")
+            "| default | 2.0 × (`slow-instance`) | 2.0 × (`slow-instance`) |", "## The outbox")
         .contains("| `slow-instance` | p99 | 4.0 | 1.0 | 4.0 | 4.0 | 20.0 | 50.0 | 2.0 |\n");
     assertThat(Files.readString(root.resolve("docs/images/fleet.svg")))
         .contains(">25.0 s<", ">17.0 s<");
