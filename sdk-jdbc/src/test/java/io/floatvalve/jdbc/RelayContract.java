@@ -16,8 +16,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -66,6 +68,24 @@ abstract class RelayContract extends OutboxFixture {
 
     messaging.awaitIdle();
     assertThat(arrived("orders")).containsExactly("a:placed", "cancelled");
+  }
+
+  @Test
+  void awaitIdle_alsoRetriesARowThatIsJustFailing() throws Exception {
+    CountDownLatch failing = new CountDownLatch(1);
+    nack(
+        value -> {
+          failing.countDown();
+          LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
+          return true;
+        });
+    commit("a:1");
+    failing.await();
+    nack(value -> false);
+
+    messaging.awaitIdle();
+
+    assertThat(arrived("orders")).containsExactly("a:1");
   }
 
   @Test

@@ -149,6 +149,7 @@ public final class OutboxExtension implements Extension {
     boolean unused =
         forTest(
             () -> {
+              awaitRounds(); // a row that has just failed gets its delay only afterwards
               for (Route each : relay.ownRoutes()) {
                 table.retryNow(each.id());
               }
@@ -170,13 +171,18 @@ public final class OutboxExtension implements Extension {
                 table.deleteAll(each.id());
               }
               inbox.deleteAll();
-              long deadline = System.nanoTime() + TEST_WAIT_NANOS;
-              while (relay.isRunning() && deadline - System.nanoTime() > 0) {
-                Thread.sleep(1); // a round may still have rows in memory
-              }
+              awaitRounds(); // they may still have rows in memory
               monitor.forget();
               return true;
             });
+  }
+
+  /** Leaves half of the time to the statements, in case the application never stops publishing. */
+  private void awaitRounds() throws InterruptedException {
+    long deadline = System.nanoTime() + TEST_WAIT_NANOS / 2;
+    while (relay.isRunning() && deadline - System.nanoTime() > 0) {
+      Thread.sleep(1);
+    }
   }
 
   private boolean forTest(Callable<Boolean> statements) {
