@@ -8,6 +8,9 @@ import io.floatvalve.compatibility.PlainClient.Stored;
 import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,6 +63,18 @@ public record FormatRecorder(int format, Path jars, String command, Path work) {
       if (!Files.exists(Recording.logsOf(format, story))) {
         String uri = story.storage() == Storage.TOPIC ? pulsar.serviceUrl() : rabbit.uri();
         parts.add(() -> recordLogs(story, uri));
+      }
+    }
+    for (OutboxRecording tables : OutboxRecording.allIn(format).toList()) {
+      if (!Files.exists(tables.rows())) {
+        String uri = tables.storage() == Storage.TOPIC ? pulsar.serviceUrl() : rabbit.uri();
+        parts.add(() -> recordRows(tables, uri));
+      }
+    }
+    for (String name : OutboxRecording.SCRIPTS) {
+      if (OutboxRecording.allIn(format).findAny().isPresent()
+          && !Files.exists(OutboxRecording.script(format, name))) {
+        parts.add(() -> recordScript(name));
       }
     }
     ExecutorService threads = Executors.newFixedThreadPool(4);
@@ -126,6 +141,19 @@ public record FormatRecorder(int format, Path jars, String command, Path work) {
     String expected = Files.readString(written.resolve(StoryWriter.EXPECTED_FILE));
     Files.writeString(saved.resolve(StoryWriter.EXPECTED_FILE), expected + "\n");
     return saved;
+  }
+
+  private Path recordRows(OutboxRecording tables, String uri) throws Exception {
+    Path written = run(OutboxWriter.class, tables.storage().name(), uri);
+    return Files.copy(written.resolve(OutboxWriter.ROWS_FILE), tables.rows());
+  }
+
+  private Path recordScript(String name) throws IOException {
+    try (var found = Files.newDirectoryStream(jars, "floatvalve-jdbc-*.jar");
+        FileSystem jar = FileSystems.newFileSystem(found.iterator().next())) {
+      return Files.copy(
+          jar.getPath(OutboxRecording.RESOURCES + name), OutboxRecording.script(format, name));
+    }
   }
 
   /** Puts the format before the arguments and a new folder after them, and returns that folder. */

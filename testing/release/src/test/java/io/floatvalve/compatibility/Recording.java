@@ -74,7 +74,7 @@ record Recording(List<Expected> expected, List<Destination> destinations, List<S
     return folderOf(format).resolve("logs." + inFileName(story));
   }
 
-  private static String inFileName(Enum<?> constant) {
+  static String inFileName(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
