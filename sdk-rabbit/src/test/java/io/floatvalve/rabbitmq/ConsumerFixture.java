@@ -78,11 +78,15 @@ final class ConsumerFixture implements AutoCloseable {
 
   /** Publishes messages with the numbers {@code from} to {@code to - 1}. Waits for the confirms. */
   void publish(String queue, int from, int to) throws Exception {
+    publishPadded(queue, from, to, 0);
+  }
+
+  void publishPadded(String queue, int from, int to, int spaces) throws Exception {
     broker.withChannel(
         channel -> {
           channel.confirmSelect();
           for (int i = from; i < to; i++) {
-            byte[] body = Integer.toString(i).getBytes(StandardCharsets.UTF_8);
+            byte[] body = (i + " ".repeat(spaces)).getBytes(StandardCharsets.UTF_8);
             channel.basicPublish("", queue, MessageProperties.PERSISTENT_BASIC, body);
           }
           return confirmed(channel);

@@ -331,9 +331,7 @@ final class ManyDeadLettersTest {
   void messagesThatGrowAfterFullBatches_areNotRequeued() throws Exception {
     String dead = filled("quorum", 0);
     f.publish(dead, COUNT, 2 * COUNT);
-    for (int i = 2 * COUNT; i < 3 * COUNT; i++) {
-      f.publish(dead, MessageProperties.PERSISTENT_BASIC, (i + " ".repeat(6_500)).getBytes(UTF_8));
-    }
+    f.publishPadded(dead, 2 * COUNT, 3 * COUNT, 6_500);
 
     assertThat(replayInAProcess(dead, -1)).isZero();
 
