@@ -101,9 +101,10 @@ public final class OutboxWriter {
                   .build()
               : RabbitMessaging.builder().uri(args[2]).interceptor(FAILS_IN_THE_RELAY).build()) {
         Outbox outbox = Outbox.create(tables.dataSource(), messaging);
-        if (storage == Storage.TOPIC) {
+        if (messaging instanceof PulsarMessaging pulsar) {
           Message text = receiveText(messaging, args[2], textsOf(source));
-          store(outbox, outbox.open(messaging.publisher(textsOf(source))), List.of(text));
+          var texts = outbox.open(pulsar.publisher(textsOf(source), Schema.STRING));
+          store(outbox, texts, List.of(text));
         }
         store(outbox, outbox.open(messaging.publisher(source)), waitingFor(storage));
         int keys = storage == Storage.TOPIC ? 2 : 1;
@@ -140,7 +141,7 @@ public final class OutboxWriter {
     }
   }
 
-  private static void store(Outbox outbox, OutboxPublisher<byte[]> publisher, List<Message> all)
+  private static void store(Outbox outbox, OutboxPublisher<?> publisher, List<Message> all)
       throws Exception {
     outbox.inTransaction(connection -> all.forEach(each -> publisher.publish(connection, each)));
   }
