@@ -263,7 +263,7 @@ public final class PublisherRules {
             recent.rejected() > 0
                 ? "check that the queue or topic exists and is not full, and that a queue is bound to the exchange."
                     + " If one call publishes more than a bounded queue holds, each repetition overfills it again:"
-                    + " resendUnconfirmed(true) sends only the nacked messages again"
+                    + " resendUnconfirmed(true) sends only the nacked messages again, as an outbox always does"
                 : "look in the log for the reason"));
   }
 
