@@ -262,6 +262,19 @@ final class ListenerPropertiesTest {
   }
 
   @Test
+  void listenerWithAnOrderByKey_hasChosenItsConcurrency(CapturedOutput log) {
+    application(
+            Stream.of(
+                "floatvalve.consumers.moved.ordered-by-key=true",
+                "floatvalve.consumers.moved.assume-single-consumer=true"))
+        .run(context -> assertThat(context).hasNotFailed());
+
+    assertThat(log)
+        .contains("Set floatvalve.consumers.moved.dead-letter-exchange")
+        .doesNotContain("runs 16 calls at once");
+  }
+
+  @Test
   void connectionFactoryBeanForAnotherHost_isNamed_untilFloatvalveHasItsOwnAddress(
       CapturedOutput log) {
     ApplicationContextRunner application =

@@ -18,8 +18,8 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
  * Creates the startup warnings for an application that has replaced {@code @RabbitListener} by
  * {@code @FloatvalveListener}, and still has beans of spring-rabbit that such a listener ignores:
  * container factories, recoverers, connection factories, and the dead-letter exchange of a queue.
- * It also warns if a listener has no concurrency set, because the default is 16 here and 1 in
- * spring-rabbit.
+ * It also warns if a listener has neither a concurrency nor an order, because the default is 16
+ * here and 1 in spring-rabbit.
  */
 public record SpringRabbitBeanWarnings(ConfigurableListableBeanFactory beans) {
 
@@ -28,6 +28,7 @@ public record SpringRabbitBeanWarnings(ConfigurableListableBeanFactory beans) {
         listeners.stream()
             .filter(each -> each.setting(ConsumerProperties::concurrency).isEmpty())
             .filter(each -> !each.setting(ConsumerProperties::ordered).orElse(false))
+            .filter(each -> !each.setting(ConsumerProperties::orderedByKey).orElse(false))
             .map(Listener::name)
             .toList();
     return Stream.of(
