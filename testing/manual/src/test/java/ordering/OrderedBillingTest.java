@@ -8,7 +8,6 @@ import io.floatvalve.Publisher;
 import io.floatvalve.jackson.JsonCodec;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.rabbitmq.RabbitQueue;
-import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
@@ -88,12 +87,13 @@ final class OrderedBillingTest {
     }
   }
 
+  /** The broker is its own, because other pages declare the queue "orders" with other settings. */
   @Test
   @Tag("long")
-  @NeedsRabbit
-  @DisruptsBroker
-  void example_keepsTheOrder_throughAFailingKey_aDeployment_andAKilledBroker(RabbitNode node) {
-    try (var first = new Instance(node.uri(), /* old= */ true, Order.of(0))) {
+  @NeedsRabbit(ownProcess = true)
+  void example_keepsTheOrder_throughAFailingKey_aDeployment_andAKilledBroker() {
+    try (RabbitNode node = RabbitNode.start();
+        var first = new Instance(node.uri(), /* old= */ true, Order.of(0))) {
       first.publisher.publishAll(orders(1, BACKLOG));
       node.syncDeclarations();
       // The last of the 2,000 messages that wait is also the last in the queue.
