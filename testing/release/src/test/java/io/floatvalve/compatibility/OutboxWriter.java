@@ -5,7 +5,6 @@ import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Message;
-import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.OutboxInterceptor;
 import io.floatvalve.PublishOutcome;
@@ -116,9 +115,8 @@ public final class OutboxWriter {
 
   private static void handleOne(Orders orders, PlainTables tables) throws Exception {
     Outbox outbox = Outbox.create(tables.dataSource(), orders.messaging());
-    try (MessageConsumer unused =
-            orders.consumer(orders.source()).start(outbox.inbox((delivery, connection) -> {}));
-        Publisher<byte[]> publisher = orders.messaging().publisher(orders.source()).open()) {
+    var unused = orders.consumer(orders.source()).start(outbox.inbox((delivery, connection) -> {}));
+    try (Publisher<byte[]> publisher = orders.messaging().publisher(orders.source()).open()) {
       publisher.publish(Orders.message(HANDLED));
       await().atMost(1, MINUTES).until(() -> tables.count("inbox") == 1);
     }
