@@ -11,12 +11,12 @@
   </parent>
   <groupId>io.floatvalve</groupId>
   <artifactId>floatvalve-examples-orders</artifactId>
-  <version>0.11.0-SNAPSHOT</version>
+  <version>0.11.0</version>
   <name>Floatvalve examples/orders</name>
   <description>A service with Spring Boot that accepts orders over HTTP and books them through an outbox and an inbox.</description>
   <properties>
     <java.version>17</java.version>
-    <floatvalve.version>0.11.0-SNAPSHOT</floatvalve.version>
+    <floatvalve.version>0.11.0</floatvalve.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
