@@ -51,7 +51,13 @@ public final class BrokerFixture implements AutoCloseable {
 
   static final Duration CLOSE_TIMEOUT = Duration.ofMillis(100);
 
-  private static final Timeouts TIMEOUTS = Timeouts.DEFAULTS.withOpen(Duration.ofSeconds(30));
+  /**
+   * By default, a declaration, {@code open} and {@code start} return after 5 seconds, and continue
+   * in the background. A new JVM or broker on a busy machine can need longer for its first request.
+   */
+  private static final Timeouts TIMEOUTS =
+      Timeouts.DEFAULTS.withOpen(Duration.ofSeconds(30)).withStartup(TIMEOUT);
+
   private static final AtomicLong NAMES = new AtomicLong(System.currentTimeMillis());
 
   final PulsarTap tap = new PulsarTap();
@@ -130,6 +136,11 @@ public final class BrokerFixture implements AutoCloseable {
         settings.andThen(client -> client.listenerName(PulsarNode.listenerName(proxy.port()))));
   }
 
+  /** Returns a builder that differs from the default only in how long a start waits. */
+  static PulsarMessaging.Builder patientBuilder() {
+    return new MessagingBuilder().timeouts(Timeouts.DEFAULTS.withStartup(TIMEOUT));
+  }
+
   /** Returns a builder whose {@code close()} hardly waits for handlers or the broker. */
   static PulsarMessaging.Builder builder(String serviceUrl) {
     MessagingBuilder builder = new MessagingBuilder();
@@ -151,13 +162,10 @@ public final class BrokerFixture implements AutoCloseable {
     return watch(builder(proxy).build());
   }
 
-  /**
-   * Returns a Messaging whose {@code open} and {@code start} wait for the broker's answer. Usually
-   * they return after 5 seconds, which a new JVM on a busy machine can need for its first request.
-   */
-  static PulsarMessaging patientMessaging(String serviceUrl) {
-    MessagingBuilder builder = (MessagingBuilder) builder(serviceUrl);
-    return watch(builder.timeouts(TIMEOUTS.withStartup(TIMEOUT)).build());
+  /** For tests in which a declaration, {@code open} or {@code start} returns without an answer. */
+  static PulsarMessaging impatientMessaging(FaultProxy proxy) {
+    var builder = (MessagingBuilder) builder(proxy);
+    return watch(builder.timeouts(TIMEOUTS.withStartup(Timeouts.DEFAULTS.startup())).build());
   }
 
   static PulsarMessaging messagingWithAdmin(PulsarNode node) {

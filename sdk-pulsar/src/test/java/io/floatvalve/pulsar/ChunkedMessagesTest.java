@@ -191,7 +191,7 @@ final class ChunkedMessagesTest {
             .toArray(Duration[]::new);
     Set<Integer> wholeAttempts = ConcurrentHashMap.newKeySet();
     try (PulsarMessaging messaging =
-        watch(PulsarMessaging.builder().serviceUrl(node.serviceUrl()).build())) {
+        watch(BrokerFixture.patientBuilder().serviceUrl(node.serviceUrl()).build())) {
       messaging.declareSubscription(topic, "s");
       messaging
           .publisher(topic, Codec.bytes())

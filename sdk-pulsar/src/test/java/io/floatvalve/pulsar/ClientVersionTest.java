@@ -68,7 +68,7 @@ final class ClientVersionTest {
     String text = new String(random, java.nio.charset.StandardCharsets.ISO_8859_1);
     try (PulsarMessaging messaging =
         watch(
-            PulsarMessaging.builder()
+            BrokerFixture.patientBuilder()
                 .serviceUrl(node.serviceUrl())
                 .closeTimeout(Duration.ofSeconds(1))
                 .build())) {

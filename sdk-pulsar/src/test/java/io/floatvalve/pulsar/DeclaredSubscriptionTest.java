@@ -108,7 +108,7 @@ final class DeclaredSubscriptionTest {
     node.rest().createTopic(topic);
     PulsarTap tap = new PulsarTap();
     try (FaultProxy proxy = node.openProxy().tap(tap).delay(FROM_BROKER, Duration.ofSeconds(1));
-        PulsarMessaging distant = BrokerFixture.messaging(proxy)) {
+        PulsarMessaging distant = BrokerFixture.impatientMessaging(proxy)) {
       distant.declareSubscription(topic, "s");
 
       // A publisher waits for the declaration.

@@ -93,36 +93,41 @@ final class FailedOpeningTest {
   void publisher_withABadKey_leavesNoProducer_andOpensWithAGoodOne(String fault) throws Exception {
     node.rest().createTopic(topic);
     BadKeys keys = new BadKeys(fault);
-    var publisher =
-        messaging
-            .publisher(topic)
-            .configureProducer(each -> each.cryptoKeyReader(keys).addEncryptionKey("k"))
-            .open();
-    eventually().until(() -> keys.requests.get() >= ATTEMPTS);
-    assertThat(producers(topic)).isZero();
-    assertThat(messaging.explain()).contains("public key");
+    try (PulsarMessaging impatient = BrokerFixture.impatientMessaging(proxy)) {
+      var publisher =
+          impatient
+              .publisher(topic)
+              .configureProducer(each -> each.cryptoKeyReader(keys).addEncryptionKey("k"))
+              .open();
+      eventually().until(() -> keys.requests.get() >= ATTEMPTS);
+      assertThat(producers(topic)).isZero();
+      assertThat(impatient.explain()).contains("public key");
 
-    keys.fault = "none";
-    publisher.publish(new byte[1]);
+      keys.fault = "none";
+      publisher.publish(new byte[1]);
 
-    assertThat(producers(topic)).isOne();
-    ConnectionCountTest.awaitConnections(proxy, 1);
+      assertThat(producers(topic)).isOne();
+      ConnectionCountTest.awaitConnections(proxy, 1);
+    }
   }
 
   @Test
   void publisher_withoutItsKeyFile_leavesNoProducer() {
     node.rest().createTopic(topic);
-    var builder =
-        messaging
-            .publisher(topic)
-            .configureProducer(
-                each -> each.defaultCryptoKeyReader("file:no-such-key.pem").addEncryptionKey("k"));
+    try (PulsarMessaging impatient = BrokerFixture.impatientMessaging(proxy)) {
+      var builder =
+          impatient
+              .publisher(topic)
+              .configureProducer(
+                  each ->
+                      each.defaultCryptoKeyReader("file:no-such-key.pem").addEncryptionKey("k"));
 
-    for (int i = 0; i < ATTEMPTS; i++) {
-      builder.open().close();
+      for (int i = 0; i < ATTEMPTS; i++) {
+        builder.open().close();
+      }
+
+      assertThat(producers(topic)).isZero();
     }
-
-    assertThat(producers(topic)).isZero();
   }
 
   @ParameterizedTest

@@ -33,7 +33,7 @@ final class LateBrokerTest {
     String namespace = "public/" + BrokerFixture.topic("late");
     String topic = "persistent://" + namespace + "/orders";
     try (FaultProxy proxy = node.openProxy().refuse();
-        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+        PulsarMessaging messaging = BrokerFixture.impatientMessaging(proxy)) {
       messaging.declareSubscription(topic, "s");
       Publisher<String> publisher = messaging.publisher(topic, Codec.text()).open();
       proxy.accept();

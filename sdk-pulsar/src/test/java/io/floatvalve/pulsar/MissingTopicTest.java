@@ -154,7 +154,7 @@ final class MissingTopicTest {
   void ownConsumerThatStartsSlowly_isAwaited_unlessItIsClosed(boolean closed) throws Exception {
     var released = new CompletableFuture<Boolean>();
     try (FaultProxy proxy = node.openProxy();
-        var messaging = messaging(proxy)) {
+        var messaging = BrokerFixture.impatientMessaging(proxy)) {
       var unused = BrokerFixture.from(messaging, topic("other")).pull();
       int consuming = proxy.accepted();
       proxy.tap(

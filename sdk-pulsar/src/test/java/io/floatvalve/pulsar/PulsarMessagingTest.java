@@ -79,7 +79,7 @@ final class PulsarMessagingTest {
   }
 
   private static PulsarMessaging messaging(PulsarNode node) {
-    return PulsarMessaging.builder()
+    return BrokerFixture.patientBuilder()
         .serviceUrl(node.serviceUrl())
         .closeTimeout(Duration.ofSeconds(1))
         .build();
@@ -142,7 +142,7 @@ final class PulsarMessagingTest {
         PulsarMessaging publishing = messaging(node);
         PulsarMessaging consuming =
             watch(
-                PulsarMessaging.builder()
+                BrokerFixture.patientBuilder()
                     .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
                     .client(client -> client.listenerName(PulsarNode.listenerName(proxy.port())))
                     .closeTimeout(Duration.ofSeconds(1))

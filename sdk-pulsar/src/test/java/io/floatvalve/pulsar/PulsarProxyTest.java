@@ -5,7 +5,6 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FaultProxy.Direction.FROM_BROKER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.floatvalve.Codec;
 import io.floatvalve.MessagingException;
@@ -15,7 +14,6 @@ import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -138,12 +136,9 @@ final class PulsarProxyTest {
     String policy = "namespaces/" + namespace + "/autoSubscriptionCreation";
     node.rest().send("POST", policy, "{\"allowAutoSubscriptionCreation\":false}");
     String topic = namespace + "/orders";
-    try (PulsarMessaging messaging = BrokerFixture.patientMessaging(proxy.serviceUrl())) {
-      // If the broker is slow, a declaration returns before its rejection.
-      eventually()
-          .until(
-              () -> catchThrowable(() -> messaging.declareSubscription(topic, "s")),
-              Objects::nonNull);
+    try (PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      assertThatThrownBy(() -> messaging.declareSubscription(topic, "s"))
+          .isInstanceOf(MessagingException.class);
 
       var outcome = messaging.publisher(topic).open().publishAsync(new byte[1]).join();
 
@@ -156,7 +151,7 @@ final class PulsarProxyTest {
   @ValueSource(strings = {"PT0S", "PT1.8S"})
   void missingNamespace_failsOpen(Duration delay) throws Exception {
     try (FaultProxy slow = FaultProxy.to(proxy.host(), proxy.port()).delay(FROM_BROKER, delay);
-        PulsarMessaging messaging = BrokerFixture.patientMessaging(urlOf(slow))) {
+        PulsarMessaging messaging = BrokerFixture.builder(urlOf(slow)).build()) {
       assertThatThrownBy(() -> messaging.publisher("public/typo/orders").open())
           .hasMessageContaining("the namespace public/typo does not exist");
     }

@@ -168,7 +168,7 @@ final class RepublisherTest {
     String topic = topic("dying");
     try (PulsarMessaging messaging =
         watch(
-            PulsarMessaging.builder()
+            BrokerFixture.patientBuilder()
                 .serviceUrl(node.serviceUrl())
                 .closeTimeout(Duration.ofSeconds(1))
                 .build())) {

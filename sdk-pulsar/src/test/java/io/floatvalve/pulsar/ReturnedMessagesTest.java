@@ -154,7 +154,7 @@ final class ReturnedMessagesTest {
   }
 
   private static PulsarMessaging withAdminBehind(FaultProxy admin, PulsarNode node) {
-    return PulsarMessaging.builder()
+    return BrokerFixture.patientBuilder()
         .serviceUrl(node.serviceUrl())
         .adminUrl("http://" + admin.host() + ":" + admin.port())
         .build();

@@ -91,7 +91,7 @@ final class StartAndCloseTest {
   void threadsOfTheApplication_keepWorkingAfterClose() throws Exception {
     try (var shared = PulsarClientSharedResources.builder().build()) {
       var builder =
-          PulsarMessaging.builder()
+          BrokerFixture.patientBuilder()
               .serviceUrl(node.serviceUrl())
               .client(each -> each.sharedResources(shared));
       for (int i = 0; i < 2; i++) {
@@ -143,7 +143,7 @@ final class StartAndCloseTest {
           }
         };
     var builder =
-        PulsarMessaging.builder()
+        BrokerFixture.patientBuilder()
             .serviceUrl(node.serviceUrl())
             .client(each -> each.authentication(plugin));
 

@@ -4,10 +4,10 @@ import java.time.Duration;
 
 /**
  * The internal timeouts of the engine. Only {@code consumerClose} follows a setting of the
- * application. The others are not constants, so that tests can shorten them.
+ * application. The others are not constants, so that tests can change them.
  *
- * @param startup how long the application waits for a new publisher or consumer. After that, it
- *     opens in the background, where a rejection is no longer thrown
+ * @param startup how long the application waits for a new publisher, consumer or declaration. After
+ *     that, it continues in the background, where a rejection is no longer thrown
  * @param open the limit for one attempt to open a channel. On Pulsar, also how long a retry or a
  *     dead letter waits for a connection
  * @param consumerClose how long {@code close} of one consumer waits for its handlers
