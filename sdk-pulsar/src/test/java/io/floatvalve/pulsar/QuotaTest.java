@@ -179,7 +179,9 @@ final class QuotaTest {
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
       proxy.delay(FaultProxy.Direction.FROM_BROKER, Duration.ofMillis(500));
-      BrokerFixture.from(messaging, limited).start(delivery -> {});
+      // This far away, a pause is evidence only while the unused prefetch is above two bursts. An
+      // adaptive prefetch can settle too low for that.
+      BrokerFixture.from(messaging, limited).prefetch(1_000).start(delivery -> {});
       BrokerFixture.from(messaging, free).prefetch(20).start(delivery -> handled.incrementAndGet());
 
       watchUntil(messaging, () -> !findings.isEmpty() && handled.get() > 500);
